@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { Option } from "commander";
 import type { Command } from "../base/command_line/command.ts";
-import { remoteSide, S, type Tree } from "../../9p/mod.ts";
-import { order, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
+import { S, type Tree } from "../../9p/mod.ts";
+import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../base/exit.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
@@ -21,7 +21,6 @@ import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { onPath } from "../base/on_path.ts";
 import { note, print, shellWord, visible, warn } from "../base/output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
-import { transfer } from "../copy/transfer.ts";
 import { keepLocal } from "../../services/jobs/sharing/keep_local.ts";
 import { localOption } from "../volumes/local_globs.ts";
 import { volumeNameOf } from "../../services/jobs/folders/default_place.ts";
@@ -36,7 +35,8 @@ import {
   shareVolume,
 } from "../../services/jobs/sharing/share.ts";
 import { TERMINAL } from "../base/terminal_front_end.ts";
-import { warnIfExposed } from "../../services/jobs/folders/privacy.ts";
+import { copyIntoVolume } from "./copy_into_volume.ts";
+import { createVolumeFor } from "../../services/jobs/folders/privacy.ts";
 
 interface Options extends ConnectOptions, ShareOptions {
   owner?: string;
@@ -154,7 +154,6 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
     terms,
     usualName: volumeNameOf(folder),
   });
-  if (!begun) await warnIfExposed(TERMINAL, tree, { folder, path: `/vol/${placement.name}` });
   // Mounting a folder again does not change who has the volume.
   const due = terms ?? (await isShared(tree, placement.name) ? undefined : placement.terms);
   if (due) await shareVolume(TERMINAL, tree, placement.name, due);
@@ -195,10 +194,9 @@ async function importFolder(tree: Tree, folder: string, options: Options): Promi
   }
   const source = { side: machine, path: realFolder(path) };
   await checkCopy(tree, name, source.path, options);
-  await order(tree, ["volume", "create", name], "/ctl");
+  await createVolumeFor(tree, name, source.path);
   await keepLocal(tree, name, local);
-  await transfer(source, { side: remoteSide(tree), path: `/vol/${name}` }, { archive: true });
-  await warnIfExposed(TERMINAL, tree, { folder: source.path, path: `/vol/${name}` });
+  await copyIntoVolume(source, tree, `/vol/${name}`);
   print(`Copied ${visible(folder)} into the volume ${name}, at /vol/${name}`);
   print(`Only the volume is shared: later changes in ${visible(folder)} will not reach it`);
   if (Deno.stderr.isTerminal()) {

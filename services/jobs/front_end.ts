@@ -12,8 +12,6 @@ export interface FrontEnd {
   /** If false, the job saves the work of measuring its progress. */
   readonly showsProgress: boolean;
   readonly progress: { begin(title: string): void; tell(detail: string): void; end(): void };
-  /** Whether the new volume of a private folder is closed to other users. Commands only warn, as scripts rely on open volumes. */
-  readonly closesVolumes?: boolean;
   /** Set in the web UI. A message then names a form instead of a command, and leaves out hints about flags. */
   readonly hasForms?: boolean;
   /** False for a script. */

@@ -19,7 +19,7 @@ import { loadFormat } from "../jobs/vaults/client.ts";
 import { type Form, homeOption, isPath, newVolumeName, restoreCommand } from "./form_text.ts";
 import type { WebFrontEnd } from "./web_front_end.ts";
 import { meshStatusOf } from "../jobs/mesh/order_mesh.ts";
-import { isClosedOnDisk } from "../jobs/folders/privacy.ts";
+import { isClosedOnDisk } from "../folders/sync/disk/closed_folder.ts";
 import { Devices } from "../../faces/access/mod.ts";
 
 /** Runs the job that a form asks for. */

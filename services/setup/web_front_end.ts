@@ -15,7 +15,6 @@ export class WebFrontEnd implements FrontEnd {
   readonly showsProgress = true;
   readonly canAsk = true;
   readonly hasForms = true;
-  readonly closesVolumes = true;
   readonly progress = {
     begin: (): void => this.progress.end(),
     tell: (progress: string): void => this.report({ progress }),

@@ -53,8 +53,6 @@ const ANY_MASK = new RegExp(
 
 /** Whether a run printed what the page shows, apart from the masked values. */
 export function matches(shown: string, printed: string): boolean {
-  // The tests run in private temporary folders, which the manual does not assume.
-  printed = printed.replace(/^.* is closed to other users on disk, .*\n/gm, "");
   let pattern = "";
   let end = 0;
   for (const found of shown.matchAll(ANY_MASK)) {

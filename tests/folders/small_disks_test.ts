@@ -130,7 +130,7 @@ async function smallDisks(t: Deno.TestContext): Promise<void> {
     assert.ok(!existsSync(`${card}/volumes/Photos`));
     await mustRun("cp", ["-a", `${source}/2026`, stick]);
     const { code, err } = await beta.try("subscribe", "Photos/2026", "--sync", `${stick}/2026`);
-    assert.deepEqual([code, err.replace(/.* is closed to other users .*\n/, "")], [0, ""]);
+    assert.deepEqual([code, err], [0, ""]);
     await beta.run("subscribe", "Photos/2025/", "--sync", `${top}/2025`);
     await mustRun("diff", ["-r", `${source}/2025`, `${top}/2025`]);
     await refused(beta, card, "subscribe", "Photos", "--contents", "whole");

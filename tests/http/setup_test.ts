@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import type { SetupForm, SetupJob } from "../../faces/setup/mod.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
 import { mustRun } from "../interop/command.ts";
-import { lux9, ok } from "../support/lux9_command.ts";
+import { ok } from "../support/lux9_command.ts";
 import { skipUnless } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
 import { KEYS, S3_SERVER, S3Server } from "../vaults/s3_server.ts";
@@ -149,8 +149,6 @@ Deno.test("setting up over HTTP", async (t) => {
       for (const top of [path, source]) await call(403, `files${top}/a.txt`, { token });
     }
     assert.equal(Deno.statSync(tax).mode, mode);
-    const { err } = await lux9("folder", "add", `${scratch.path}/letters`, "--home", home);
-    assert.match(err, /closed to other users on disk, but .* at .data.letters/);
   });
 
   await t.step("accepting into a private folder asks first, once the node has another user", async () => {

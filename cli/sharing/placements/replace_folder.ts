@@ -1,6 +1,8 @@
+import { createVolumeFor } from "../../../services/jobs/folders/privacy.ts";
+import { copyIntoVolume } from "../copy_into_volume.ts";
 import { accessSync, constants, lstatSync } from "node:fs";
 import { dirname } from "node:path";
-import { type CopyLocation, remoteSide, type Tree } from "../../../9p/mod.ts";
+import type { CopyLocation, Tree } from "../../../9p/mod.ts";
 import { readMounts } from "../../../servers/host/mod.ts";
 import { keepLocal } from "../../../services/jobs/sharing/keep_local.ts";
 import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
@@ -10,7 +12,6 @@ import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { fuseMissing } from "../../mount/fuse_missing.ts";
 import { hiddenBy, neededWith } from "../../mount/mount_point.ts";
 import { print, visible, warn } from "../../base/output.ts";
-import { transfer } from "../../copy/transfer.ts";
 import { removeTree } from "../../base/tree_paths.ts";
 import { isWithin } from "../../../os/mod.ts";
 import { changedPaths, residentsOf, stampsOf, writersIn } from "./activity.ts";
@@ -62,7 +63,7 @@ export async function replaceFolder(tree: Tree, replacement: Replacement): Promi
     checkReplaceable(home, folder);
     if (readPlacements(home).some((one) => one.name === name && one.folder !== folder)) throw taken(name);
     if (begun) writePlacement(home, { ...begun, stage: "copying" });
-    const volume = await emptyVolume(tree, name, begun);
+    const volume = await emptyVolume(tree, name, folder, begun);
     if (begun && begun.name !== name) removePlacement(home, begun);
     const terms = replacement.terms ?? begun?.terms ?? {};
     placement = { terms, name, volume, folder, inode: inodeOf(folder)!, stage: "copying" };
@@ -70,7 +71,7 @@ export async function replaceFolder(tree: Tree, replacement: Replacement): Promi
     await keepLocal(tree, name, local);
     await copyAndSwap(tree, home, placement, async (source) => {
       const path = await pathOfVolume(tree, name);
-      await transfer(source, { side: remoteSide(tree), path }, { archive: true });
+      await copyIntoVolume(source, tree, path);
       await using root = await tree.walk(path);
       await root.fsync();
     });
@@ -210,10 +211,15 @@ function checkReplaceable(home: string, folder: string): void {
 }
 
 /** Makes the volume, or empties the draft that an earlier call left. Returns its id. */
-async function emptyVolume(tree: Tree, name: string, begun: Placement | undefined): Promise<string> {
+async function emptyVolume(
+  tree: Tree,
+  name: string,
+  folder: string,
+  begun: Placement | undefined,
+): Promise<string> {
   const found = (await volumesOf(tree)).find((one) => one.name === name);
   if (found === undefined) {
-    await order(tree, ["volume", "create", name], "/ctl");
+    await createVolumeFor(tree, name, folder);
     return (await volumeOf(tree, name)).volume;
   }
   const path = await pathOfVolume(tree, name);

@@ -8,7 +8,6 @@ import { inVolume } from "../volume_path.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { counted } from "../../../lib/text/counted.ts";
-import { warnIfExposed } from "./privacy.ts";
 
 export type { FolderRow };
 
@@ -34,7 +33,6 @@ export async function addFolder(
   if (thin !== undefined) words.push(thin ? "thin" : "ordinary");
   const before = thin ? await volumeAt(tree, path) : undefined;
   await orderFolder(tree, words);
-  await warnIfExposed(ui, tree, { folder, path });
   if (before === undefined || before.folderBytes !== undefined) return;
   if (before.snapshots.length > 0) {
     ui.warn(`${before.name} has ${counted(before.snapshots.length, "snapshot")}. ${THIN_SNAPSHOTS}`);

@@ -85,7 +85,7 @@ export async function setUpInNewVolume(
     thin: options.thin,
   } as const;
   const thin = await checkFolder(ui, tree, wanted, { volume: name });
-  await createVolumeFor(ui, tree, name, folder);
+  await createVolumeFor(tree, name, folder);
   try {
     await syncFolder(ui, tree, { ...wanted, thin });
   } catch (thrown) {

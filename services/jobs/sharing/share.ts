@@ -61,7 +61,7 @@ export async function shareSynced(
   }
   const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
   const thin = await checkFolder(ui, tree, { folder, path, direction, thin: options.thin }, { volume: name });
-  if (!left) await createVolumeFor(ui, tree, name, folder);
+  if (!left) await createVolumeFor(tree, name, folder);
   let isAdded = false;
   await syncFolder(ui, tree, { folder, path, direction, thin }, {
     meanwhile() {

@@ -17,7 +17,6 @@ import { placementsFolder } from "../../../node/home/folder.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { arrived, LOOK_MS } from "./arrival.ts";
 import type { NodeChoice } from "../where_words.ts";
-import { warnIfExposed } from "../folders/privacy.ts";
 
 /** The suffix of a volume that was renamed for the shared one, and of a file that differs from the shared one. */
 export const BEFORE = "before";
@@ -150,7 +149,6 @@ export async function subscribeOn(
     );
   }
 
-  if (folder !== undefined) await warnIfExposed(ui, tree, { folder, path: places[0] });
   const toTakeUp = own ?? displaced;
   if (toTakeUp !== undefined) await steps!.takeUpVolume(toTakeUp, name);
   if (synced !== undefined) {

@@ -9,7 +9,6 @@ import { askVaults } from "./client.ts";
 import type { Synced } from "./report_synced.ts";
 import type { Source } from "./find_source.ts";
 import type { FrontEnd } from "../front_end.ts";
-import { warnIfExposed } from "../folders/privacy.ts";
 
 const LOOK_MS = 500;
 const UNFINISHED =
@@ -25,7 +24,7 @@ export async function addWithSource(
   // This also tells the user what a thin folder changes in a volume that exists.
   if (entry?.thin && !isNew && !isReturning) {
     await addFolder(ui, tree, { ...entry, direction: entry.direction ?? "both" });
-  } else if (entry) await warnIfExposed(ui, tree, entry);
+  }
   return await ui.interruptible(() => UNFINISHED, async (signal) => {
     const over = new AbortController();
     const adding = askVaults<Synced>(ui, tree, { ...command, source: entry }).finally(() => over.abort());

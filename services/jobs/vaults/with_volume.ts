@@ -36,7 +36,7 @@ export async function withVolume<Plan>(
   const copy = { volume, vault, compresses: compress, backup: entry.backup };
   const thin = await checkFolder(ui, tree, { ...entry, direction: "both" }, copy, { isQuiet: json });
   const planned = await ui.interruptible(() => NO_BACKUP, async (signal) => {
-    await createVolumeFor(ui, tree, volume, entry.folder);
+    await createVolumeFor(tree, volume, entry.folder);
     return await orAborted(plan(), signal).catch(async (thrown) => {
       await removeNewVolume(tree, volume);
       throw thrown;

@@ -1,12 +1,21 @@
 import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { Slice } from "../../../../lib/async/turns.ts";
-import { Errno, errnoOf, ignoreErrnoSync, NineError, reasonOf, removeQuietly } from "../../../../os/mod.ts";
+import {
+  Errno,
+  errnoOf,
+  exists,
+  ignoreErrnoSync,
+  NineError,
+  reasonOf,
+  removeQuietly,
+} from "../../../../os/mod.ts";
 import { attempt, Disk } from "../disk/disk.ts";
 import { split } from "../entry.ts";
 import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retiredFile } from "../index_files.ts";
 import type { TreeCalls, TreeRoot } from "../tree/tree_side.ts";
 import type { FolderSpec } from "../types.ts";
 import { beginFirstSync } from "./incoming_rules.ts";
+import { keepPrivate } from "./keep_private.ts";
 import { BaseIndex } from "../bases/base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
 import { removeSendNotes } from "../bases/send_notes.ts";
@@ -62,7 +71,7 @@ export class Sides {
 
   /** `needsScan`: a side may have changed without events. */
   async open(index: BaseIndex): Promise<TreeRoot & { disk: Disk; needsScan: boolean }> {
-    const { tree, path, isSingle } = this.#options;
+    const { root, tree, path, isSingle, direction } = this.#options;
     const isNew = index.meta("folder") === undefined;
     const treeRoot = await tree.open(isNew).catch((thrown) => {
       if (![Errno.ENOENT, Errno.ENOTDIR].some((one) => one === errnoOf(thrown))) throw thrown;
@@ -79,7 +88,10 @@ export class Sides {
     const { identity } = treeRoot;
     checkPosition(index, treeRoot, index.file);
     using stack = new DisposableStack();
+    const isFirstMeeting = (isNew || this.acceptsOther) && !isSingle;
+    const isMade = isFirstMeeting && !exists(root);
     const disk = stack.use(this.#openDisk(isNew));
+    if (isFirstMeeting) await keepPrivate({ root, isMade, tree, direction });
     const earlier = isNew && !isSingle ? inheritIndex(index, disk, treeRoot) : undefined;
     if (earlier) checkPosition(index, treeRoot, earlier);
     const watch = this.#options.watch(disk);
