@@ -18,7 +18,7 @@ import { xattrsOf } from "./xattrs.ts";
 const BUFFER = 64 * 1024;
 /** Bytes after the end of the archive are read up to this, so that its writer does not block. */
 const TRAILER_BYTES_MAX = 1024 * 1024;
-/** The path of pax headers by version 0.1.0, which wrote names of attributes as they are. */
+/** The path of pax headers in archives that version 0.1.0 has stored, which have the names of attributes as they are. */
 const PLAIN_PATH = "PaxHeaders/records";
 const KINDS = new Map<string, TarKind>([
   ...Object.entries(TYPES).map(([kind, type]) => [type, kind as TarKind] as const),

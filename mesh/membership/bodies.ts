@@ -26,7 +26,7 @@ const FIRST_BODIES = {
     /** The public half of the key that a joining node signs its request with. */
     key: KEY,
     role: ROLE,
-    /** Makes a relay a vault. Earlier releases refuse a role that they do not know, but ignore this field. */
+    /** Makes a relay a vault. The stored format has no role for that. */
     isVault: z.literal(true).optional(),
     /** Seconds since 1970. */
     expires: TIME,
@@ -100,7 +100,7 @@ const FIRST_BODIES = {
     isReadOnly: z.boolean(),
     /** Holders exchange it only with the sharer, and with members that attest at this level. */
     require: z.enum(["self-reported", "tpm"]).optional(),
-    /** The share has ended, and only occupies its name. `with` is empty, so that earlier releases exchange nothing either. */
+    /** The share has ended, and only occupies its name. `with` is empty. */
     isEnded: addedLater(z.literal(true)),
   }),
   unshare: z.object({
@@ -129,8 +129,8 @@ const FIRST_BODIES = {
 };
 
 /**
- * The kinds of rule set 2. Earlier releases store them as unknown operations, from any member. So every member may sign them
- * here too, and the rules ignore those whose author lacks the right.
+ * The kinds of rule set 2. Stored history may have them from any member. So every member may sign them
+ * still, and the rules ignore those whose author lacks the right.
  */
 export const LATER_BODIES = {
   /** An admin ends an invitation. Nodes that have joined by it stay. */
@@ -147,7 +147,7 @@ export const LATER_BODIES = {
 
 export const BODIES = { ...FIRST_BODIES, ...LATER_BODIES };
 
-/** A field that earlier releases ignore. All nodes must accept the same operations, so a malformed value counts as absent. */
+/** A field that was added to the stored format. All nodes must accept the same operations, so a malformed value counts as absent. */
 function addedLater<Schema extends z.ZodType>(
   schema: Schema,
 ): z.ZodOptional<z.ZodCatch<z.ZodOptional<Schema>>> {

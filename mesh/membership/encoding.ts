@@ -112,7 +112,7 @@ export function readOperation(bytes: Uint8Array): Operation {
 function readBody(kind: string, fields: Record<string, unknown>): Body {
   if (!Object.hasOwn(BODIES, kind)) return { kind: "unknown", name: kind };
   const schema: z.ZodType<object> = BODIES[kind as keyof typeof BODIES];
-  // Earlier releases ignore the parts for attestation, and all nodes must accept the same operations. So a malformed pin
+  // The parts for attestation were added to the stored format, and all nodes must accept the same operations. So a malformed pin
   // is no pin, and an unknown level is the strictest one.
   const isLater = kind === "tpm" || Object.hasOwn(LATER_BODIES, kind);
   if (isLater && !schema.safeParse(fields).success) return { kind: "unknown", name: kind };

@@ -59,7 +59,7 @@ export interface Membership {
   readonly wishes: ReadonlyMap<Key, string>;
   /** For each member that was replaced, the one that joined in its place. */
   readonly successors: ReadonlyMap<Key, Key>;
-  /** 2 once an admin has used a rule that releases up to 0.2.0 do not know. Otherwise 1. */
+  /** 2 once an admin has used a rule of the second set, such as a guest or a rename. Otherwise 1. */
   readonly ruleSet: number;
   readonly invitations: ReadonlyMap<OperationId, Invitation>;
   /** The member that owns each volume key. */

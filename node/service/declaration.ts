@@ -71,7 +71,7 @@ export function declareService<Running, Needs extends Declarations, Keys extends
   return declaration;
 }
 
-/** Control files of the first releases that only tell how things are, so that a translator may read them. */
+/** Control files that only tell how things are, so that a translator may read them. */
 export const DESCRIPTION: TopPath = { kind: "control", openTo: ["translators"], isReserved: true };
 
 /** A part of the machine, such as `/net`. */

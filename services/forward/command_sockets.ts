@@ -9,7 +9,7 @@ import { TUNNEL, Tunnel } from "./tunnel.ts";
 
 /** A tunnel without connections is closed after this long, or up to twice that. */
 const IDLE_MS = 15_000;
-/** After a failed dial, as to an older release, the command carries its connections itself for this long. */
+/** After a failed dial, the command carries its connections itself for this long. */
 const DECLINE_MS = 5000;
 
 /**

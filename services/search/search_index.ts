@@ -157,7 +157,7 @@ export class SearchIndex {
     if (text) this.#sql("INSERT INTO texts VALUES (?, ?)").run(id, deflateRawSync(normal, { level: 1 }));
   }
 
-  /** Version 0.2.0 did not mark long texts. A row without a text is that of other data, and stays as it is. */
+  /** An index that 0.2.0 has stored does not mark long texts. A row without a text is that of other data, and stays as it is. */
   markCut({ id }: Row): void {
     this.#begin();
     this.#sql(`UPDATE files SET state = ${State.CUT} WHERE id = (SELECT id FROM texts WHERE id = ?)`).run(id);

@@ -1,6 +1,6 @@
 import type { Tree } from "../../../9p/mod.ts";
 
-/** These repeat the tree, or are no files of this node. The first releases have them, and do not describe their paths. */
+/** These repeat the tree, or are no files of this node. `/ns.json` does not mark them. */
 const NEVER_SEARCHED = ["/snap", "/x", "/n", "/sync", "/log", "/mesh", "/quota", "/translators"];
 
 /** A guess for a caller who may not read `/ns.json`. It only saves requests, so a new service needs no entry. */

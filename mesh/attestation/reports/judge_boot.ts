@@ -27,7 +27,7 @@ const NEEDED_PARTS = ["kernel", "command line", "initramfs"] as const;
 
 /** The log of an image, which has matched its quote. */
 export interface MeasuredBoot {
-  /** Whether the pin covers boot and servers. One by release 16372cea does not. */
+  /** Whether the pin covers boot and servers. One that release 16372cea has stored does not. */
   readonly isPinned: boolean;
   /** With any of these, nothing vouches for the first process. */
   readonly unmeasured: readonly BootPart[];

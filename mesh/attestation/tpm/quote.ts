@@ -9,7 +9,7 @@ export const PCR_COUNT = 10;
 /** The first process of an image extends this one. No firmware uses it, and only a reboot resets it. */
 export const PROGRAMS_PCR = 15;
 
-/** Bit N is PCR N. Release 16372cea refuses a quote with `PROGRAMS_PCR`. */
+/** Bit N is PCR N. `PROGRAMS_PCR` is quoted on request, since a stored pin may not cover it. */
 export function quotedPcrs(hasPrograms: boolean): number {
   return (1 << PCR_COUNT) - 1 | (hasPrograms ? 1 << PROGRAMS_PCR : 0);
 }

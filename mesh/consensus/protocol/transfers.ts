@@ -11,7 +11,7 @@ const STATE_LENGTH_MAX = 192 * 1024 * 1024;
 /** How long a part may take, and how long a peer whose transfer failed is passed over. */
 const PART_MS = 15_000;
 const SHUN_MS = 30_000;
-/** After a peer's first bad part. Older releases may repeat a part when their stream is replaced. */
+/** After a peer's first bad part. It is short, since a part may be repeated when a stream is replaced. */
 const FIRST_SHUN_MS = 1000;
 
 interface Incoming {

@@ -47,7 +47,7 @@ const NEEDS: Readonly<Record<Exclude<Body["kind"], "found">, number>> = {
   leave: RELAY,
   merge: RELAY,
   unknown: RELAY,
-  // Earlier releases accept it from anybody, as an unknown kind. It has an effect only if an admin wrote it.
+  // Stored history may have it from anybody. It has an effect only if an admin wrote it.
   tpm: RELAY,
   // The same goes for the kinds of rule set 2, each with its own condition.
   cancel: RELAY,

@@ -53,7 +53,7 @@ export type ShareStep =
  * 3. A node that has lost its copy of the share fetches it again, and does not share another volume of that name.
  * 4. If an addition by rule 2 has won over an admin's concurrent withdrawal, the node repeats that withdrawal.
  *
- * Withdrawals are read from the mesh's history, since the home may be restored, reinstalled, or written by an older release.
+ * Withdrawals are read from the mesh's history, since the home may be restored or reinstalled.
  */
 export function nextShareStep(facts: ShareFacts): ShareStep {
   const { kept, declared, held, isNew } = facts;

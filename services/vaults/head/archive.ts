@@ -41,7 +41,7 @@ export const POINT = z.object({
   isIncomplete: z.boolean().optional(),
   /** Files were purged from it. */
   isPurged: z.boolean().optional(),
-  /** It has expired, and only has the last complete versions of some files. For earlier releases, it is also `isPurged`. */
+  /** It has expired, and only has the last complete versions of some files. In the stored format, it is also `isPurged`. */
   isRemnant: z.boolean().optional(),
   /** The entries of its writer's folders have rights. Like `gaps`, only from format 4 on. */
   hasRights: z.boolean().optional(),
