@@ -11,6 +11,8 @@ export interface ComputedStat {
   /** When the contents last changed, in ms since 1970. It is later than `mtimeSec` after a new module, for example. */
   readonly changedMs?: number;
   readonly executable?: boolean;
+  /** The read bits that its inputs have. Default: all */
+  readonly readers?: number;
 }
 
 /** An open computed file: all reads of it belong together, whatever becomes of its inputs. */
@@ -88,11 +90,11 @@ const MODE_TYPES: Readonly<Record<number, number>> = {
   [Qt.SYMLINK]: S.IFLNK,
 };
 
-/** Attributes of a computed file: read-only, with the owner and the readers of its source file. */
+/** Attributes of a computed file: read-only, with the owner of its source file, and the readers that this and all inputs have. */
 export function computedAttr(qid: Qid, from: Attr, stat: ComputedStat): Attr {
   const { changedMs = (stat.mtimeSec ?? from.mtimeSec) * 1000 } = stat;
   const mtimeSec = Math.floor(changedMs / 1000);
-  const read = from.mode & 0o444;
+  const read = from.mode & (stat.readers ?? 0o444);
   const mode = modeType(qid) | read | (qid.type !== Qt.FILE || stat.executable ? read >> 2 : 0);
   return {
     ...plainAttr(qid, mode, from.uid as Principal, from.gid as Principal, mtimeSec),

@@ -311,16 +311,19 @@ export class Link {
     return path.slice(basename(this.paths.file).length);
   }
 
-  /** The engine follows stored files only. The copy has the recipe's mode. */
+  /** The engine follows stored files only. The copy has the recipe's mode, less the readers that an input lacks. */
   async #storeOutput(): Promise<void> {
     const { source, stored } = this.paths;
     const tree = await this.#host.tree();
-    const [bytes, mode] = await Promise.all([
+    const [bytes, recipe] = await Promise.all([
       tree.readFile(source, OUTPUT_BYTES_MAX),
-      tree.stat(this.config.recipe!).then(({ mode }) => mode & 0o777 | 0o600),
+      tree.stat(this.config.recipe!),
     ]).catch((thrown) => {
       throw new NineError("EIO", `the recipe ${this.config.recipe} gives no output: ${reasonOf(thrown)}`);
     });
+    // Only now are all inputs known.
+    const readers = (await tree.stat(source)).mode & 0o444;
+    const mode = recipe.mode & (readers | readers >> 1 | readers >> 2) | 0o600;
     await this.#host.makeHistoryVolume();
     const found = await treeSide(tree).find(stored);
     const old = found && await tree.readFile(stored, OUTPUT_BYTES_MAX);

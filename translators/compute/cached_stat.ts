@@ -1,4 +1,5 @@
 import { type MaybePromise, Qt, type RequestContext, then } from "../../9p/mod.ts";
+import { readersOfMode } from "./inputs/readers.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { versionOf } from "./key.ts";
 import type { ComputedStat } from "./output.ts";
@@ -11,14 +12,14 @@ export function knownInput(
   { known, options: { files, outputOf, peers } }: Outputs,
   node: object,
   call: RequestContext,
-): MaybePromise<InputName & { readonly mtimeSec: number } | undefined> {
+): MaybePromise<InputName & { readonly mtimeSec: number; readonly readers: number } | undefined> {
   if (!readsEverything(call) || outputOf(node) || files.qid(node).type & (Qt.DIR | Qt.SYMLINK)) {
     return undefined;
   }
   return then(files.getattr(node, undefined, call), (attr) => {
     const origin = peers?.originOf(node, attr);
     const hash = (origin && known.load(origin, attr.size)) ?? known.get(identityOf(attr)) ?? "";
-    return { hash, origin, size: attr.size, mtimeSec: attr.mtimeSec };
+    return { hash, origin, size: attr.size, mtimeSec: attr.mtimeSec, readers: readersOfMode(attr.mode) };
   });
 }
 
@@ -34,7 +35,13 @@ export function cachedStat(
 ): MaybePromise<ComputedStat | undefined> {
   return then(knownInput(outputs, node, call), (input) => {
     const about = input && outputs.options.compute.peek(steps, [input]);
-    return about && { size: about.size, version: versionOf(about.hash), mtimeSec: input!.mtimeSec };
+    return about &&
+      {
+        size: about.size,
+        version: versionOf(about.hash),
+        mtimeSec: input!.mtimeSec,
+        readers: input!.readers,
+      };
   });
 }
 

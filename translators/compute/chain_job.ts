@@ -1,5 +1,6 @@
 /** Recipes over other outputs, whose stored inputs are on another node. They run there as a whole, so that only the last result travels. */
 import { NineError, O, type RequestContext } from "../../9p/mod.ts";
+import { readersOf, readersOfMode } from "./inputs/readers.ts";
 import { attempt } from "../../lib/async/maybe_promise.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
@@ -97,7 +98,13 @@ export class ChainJob {
     const handle = await files.open?.(node, O.RDONLY, call);
     await files.close?.(node, handle, call);
     const hash = known.load(origin, attr.size) ?? known.get(identityOf(attr));
-    const facts = { origin, size: attr.size, version: attr.qid.version, stamp: stampOf(attr) };
+    const facts = {
+      origin,
+      size: attr.size,
+      version: attr.qid.version,
+      stamp: stampOf(attr),
+      readers: readersOfMode(attr.mode),
+    };
     return { input: nameOf(pathOf(files, node), attr.mtimeSec, hash, facts), isHere: !origin.isAbsent() };
   }
 
@@ -122,6 +129,7 @@ export class ChainJob {
       origin: job,
       size: about?.size ?? 0,
       version: 0,
+      readers: readersOf(inputs),
       notes: [...request.inputs.notes, ...inputs.flatMap(({ notes }) => notes ?? [])],
     });
     return { input, isHere: about !== undefined };
@@ -133,7 +141,7 @@ function nameOf(
   path: string,
   mtimeSec: number,
   hash: string | undefined,
-  facts: Pick<Input, "origin" | "size" | "version" | "stamp" | "notes">,
+  facts: Pick<Input, "origin" | "size" | "version" | "stamp" | "notes" | "readers">,
 ): Input {
   return {
     ...textInput("", path, mtimeSec),

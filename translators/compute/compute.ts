@@ -464,7 +464,7 @@ function withFurther(step: Step, sources: Inputs, all: Inputs): Inputs {
 /** The output of a step as the input of the next one. */
 function outputOf(result: Result, name: string): Inputs {
   const inputs = new Inputs();
-  inputs.list.push(resultInput(result, `the output of ${name}`, 0));
+  inputs.list.push(resultInput(result, `the output of ${name}`, { mtimeSec: 0 }));
   return inputs;
 }
 

@@ -1,4 +1,5 @@
 import { type About, fitNotes, type Result } from "../cache/mod.ts";
+import { readersOf } from "./inputs/readers.ts";
 import { NineError } from "../../os/mod.ts";
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { type Input, UNWANTED } from "./inputs/input.ts";
@@ -37,6 +38,8 @@ export class Evaluation {
   readonly declined: { node: string; reason: string }[] = [];
   /** Seconds since 1970 of the last change of what it depends on. */
   mtimeSec: number;
+  /** The read bits that all its inputs have. */
+  readonly readers: number;
   readonly #inputNotes: readonly string[];
   #result: Result | undefined;
   #failure: { readonly thrown: unknown } | undefined;
@@ -56,6 +59,7 @@ export class Evaluation {
     leftOut: readonly string[] = [],
   ) {
     this.inputs = inputs.map(reportOf);
+    this.readers = readersOf(inputs);
     this.mtimeSec = inputs.reduce((latest, { mtimeSec }) => Math.max(latest, mtimeSec), 0);
     this.#inputNotes = fitNotes([...leftOut, ...new Set(inputs.flatMap(({ notes }) => notes ?? []))]);
   }

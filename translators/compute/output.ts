@@ -7,6 +7,7 @@ import {
   type RequestContext,
   then,
 } from "../../9p/mod.ts";
+import { ALL_READERS, readersOf } from "./inputs/readers.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { Asking } from "./asking.ts";
 import { Inputs, resultInput, UNWANTED } from "./inputs/input.ts";
@@ -28,6 +29,8 @@ export interface ComputedStat {
   /** When the contents last changed, in ms since 1970. It is later than `mtimeSec` after a new module, for example. */
   readonly changedMs?: number;
   readonly executable?: boolean;
+  /** The read bits that its inputs have, as far as they are known. */
+  readonly readers?: number;
 }
 
 /** Up to `max` entries of a computed directory, after the one with that cookie. `look` is set where it is known. */
@@ -60,12 +63,15 @@ export interface Explanation {
   readonly notes?: readonly string[];
   /** The other node that made it. */
   readonly node?: string;
+  /** The read bits that its inputs leave it, unless those are all. */
+  readonly readers?: number;
   readonly declined?: Evaluation["declined"];
 }
 
 /** The outcome of `make`. */
 export interface Made
-  extends Pick<Explanation, "size" | "hash" | "node" | "notes" | "failure" | "code" | "isBlocked"> {
+  extends
+    Pick<Explanation, "size" | "hash" | "node" | "notes" | "failure" | "code" | "isBlocked" | "readers"> {
   readonly isCached?: boolean;
   readonly isOverQuota?: boolean;
   /**
@@ -191,7 +197,7 @@ export abstract class Output {
     if (!evaluation) return false;
     const result = await evaluation.result(call.signal).catch(blame);
     call.signal.throwIfAborted();
-    inputs.list.push(resultInput(result, path, evaluation.mtimeSec, evaluation.notes));
+    inputs.list.push(resultInput(result, path, evaluation, evaluation.notes));
     return true;
   }
 
@@ -219,8 +225,11 @@ export abstract class Output {
   async #look(call: RequestContext): Promise<ComputedStat> {
     const { waitBudget, attempts } = this.outputs;
     let evaluation: Evaluation | undefined;
+    let readers = ALL_READERS;
     try {
-      evaluation = await this.evaluate(call, false);
+      evaluation = await this.ask((asking) =>
+        always(() => this.evaluateFor(asking, call, false), () => readers = readersOf(asking.shared.stored))
+      );
       if (evaluation) evaluation.release();
       else if (waitBudget.isLeft) {
         const attempt = attempts.begin(async (signal) => {
@@ -238,7 +247,7 @@ export abstract class Output {
         attempt.leave();
       }
     } catch { /* Why is told to who opens it. */ }
-    return lookOf(evaluation);
+    return evaluation ? lookOf(evaluation) : { ...lookOf(undefined), readers };
   }
 
   /** Throws if evaluation cannot start. A failed run shows as an error on the reads. */
@@ -293,12 +302,13 @@ export abstract class Output {
       (thrown) => failureOf(thrown, call),
     ).finally(() => evaluation.release());
     this.outputs.unseenNotes.record(evaluation, true);
-    const { path, inputs, stages, declined, notes } = evaluation;
+    const { path, inputs, stages, declined, notes, readers } = evaluation;
     return {
       path,
       inputs,
       stages,
       ...outcome,
+      ...readers !== ALL_READERS && { readers },
       ...notes.length > 0 && { notes },
       ...declined.length > 0 && { declined },
     };
@@ -310,7 +320,8 @@ export abstract class Output {
     const explained: Partial<Explanation> = await this.explain(call, making).catch((thrown) =>
       failureOf(thrown, call)
     );
-    const { inputs = [], stages = [], size, hash, node, notes, failure, code, isBlocked } = explained;
+    const { inputs = [], stages = [], size, hash, node, notes, failure, code, isBlocked, readers } =
+      explained;
     if (failure === undefined) {
       // Others have to open the file, which is where their rights and quotas are checked.
       const isInline = withContents && readsEverything(call) && !call.user.exports &&
@@ -321,7 +332,7 @@ export abstract class Output {
       const upstream = directories.size > 0
         ? { directories: [...directories], output: this.path }
         : undefined;
-      return { size, hash, node, notes, contents, isCached, upstream };
+      return { size, hash, node, notes, contents, isCached, upstream, readers };
     }
     const isOverQuota = code === "EDQUOT" && this.outputs.options.isOverQuota?.(call.user.name);
     return {
@@ -358,5 +369,10 @@ function failureOf(
 }
 
 function lookOf(evaluation: Evaluation | undefined): ComputedStat {
-  return { size: evaluation?.size ?? 0, version: evaluation?.version ?? 0, mtimeSec: evaluation?.mtimeSec };
+  return {
+    size: evaluation?.size ?? 0,
+    version: evaluation?.version ?? 0,
+    mtimeSec: evaluation?.mtimeSec,
+    readers: evaluation?.readers,
+  };
 }

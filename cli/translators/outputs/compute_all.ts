@@ -99,6 +99,7 @@ export async function computeAll(
         path,
         hash,
         contents === undefined ? piecesOf(tree, path) : [Uint8Array.fromBase64(contents)],
+        made.readers,
       );
     } catch (thrown) {
       return fail(path, reasonOf(thrown));

@@ -15,6 +15,7 @@ export const MADE = z.object({
   notes: z.array(z.string()).optional(),
   upstream: z.object({ directories: z.array(z.string()), output: z.string() }).optional(),
   contents: z.string().optional(),
+  readers: z.number().optional(),
   isBlocked: z.boolean().optional(),
   isCached: z.boolean().optional(),
   node: z.string().optional(),

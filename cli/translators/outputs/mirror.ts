@@ -75,8 +75,11 @@ export class Mirror {
     return this.#report;
   }
 
-  /** Copies an output, unless its copy is up to date. Without `hash`, the output has to be read to find that out. */
-  async update(path: string, hash: string | undefined, contents: Pieces): Promise<void> {
+  /**
+   * Copies an output, unless its copy is up to date. Without `hash`, the output has to be read to find that out. `readers` are
+   * the read bits that the output's inputs have: the copy gives no right to anybody else.
+   */
+  async update(path: string, hash: string | undefined, contents: Pieces, readers = 0o444): Promise<void> {
     const name = this.#nameOf(path);
     if (!isInside(name)) throw new NineError("EINVAL", `${name} cannot be the name of a copy`);
     const target = join(this.folder, name);
@@ -93,6 +96,11 @@ export class Mirror {
           "If the project was renamed, remove this file and run the command again",
       );
     }
+    const modeMax = readers | readers >> 1 | readers >> 2;
+    if (modeMax !== 0o777 && present !== undefined && present !== NO_FILE && this.#copies.has(name)) {
+      const { mode } = lstatSync(target);
+      if (mode & 0o777 & ~modeMax) Deno.chmodSync(target, mode & modeMax);
+    }
     if (hash !== undefined && hash === present) return this.#confirm(name, hash);
     Deno.mkdirSync(dirname(target), { recursive: true });
     const temporaryName = join(dirname(name), `.lux9-${Deno.pid}-${this.#temporaries++}`);
@@ -100,7 +108,7 @@ export class Mirror {
     this.#journal.add({ temporary: temporaryName, pid: Deno.pid });
     this.#isUnsaved = true;
     try {
-      const fetched = await writePieces(temporary, contents);
+      const fetched = await writePieces(temporary, contents, modeMax & 0o666);
       if (fetched === present) {
         removeQuietly(temporary);
         return this.#confirm(name, fetched);
@@ -294,9 +302,9 @@ function hashFile(path: string): string {
 }
 
 /** Returns the hash of what it wrote, as the output may have changed since it was computed. */
-async function writePieces(target: string, contents: Pieces): Promise<string> {
+async function writePieces(target: string, contents: Pieces, mode: number): Promise<string> {
   const hash = createHash("sha256");
-  using file = Deno.createSync(target);
+  using file = Deno.openSync(target, { write: true, create: true, truncate: true, mode });
   for await (const piece of contents) {
     hash.update(piece);
     writeAllSync(file, piece);

@@ -19,6 +19,8 @@ export interface Input {
   readonly version: number;
   /** Seconds since 1970 of the last change. */
   readonly mtimeSec: number;
+  /** The read bits of its mode, or of the files that it was computed from. Default: all */
+  readonly readers?: number;
   /** For a result: its disk space outside the cache. */
   readonly besideBytes?: number;
   /** Of a computed file: what its translators noted. */
@@ -129,12 +131,13 @@ export const UNWANTED = new NineError("EINTR", "The run was cancelled: nothing r
 export function resultInput(
   result: Result,
   path: string,
-  mtimeSec: number,
+  { mtimeSec, readers }: Pick<Input, "mtimeSec" | "readers">,
   notes?: readonly string[],
 ): Input {
   result.hold();
   return {
     notes,
+    readers,
     path,
     hash: result.about.hash,
     size: result.size,

@@ -1,4 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
+import { ALL_READERS, readersOfMode } from "./readers.ts";
 import {
   type Attr,
   type FileServer,
@@ -82,6 +83,7 @@ class StoredInput implements Input {
   size = 0;
   version = 0;
   mtimeSec = 0;
+  readers = ALL_READERS;
   origin: Origin | undefined;
   fetch: Input["fetch"];
   readonly #options: StoredOptions;
@@ -148,6 +150,7 @@ class StoredInput implements Input {
     this.size = attr.size;
     this.version = attr.qid.version;
     this.mtimeSec = attr.mtimeSec;
+    this.readers = readersOfMode(attr.mode);
     this.#identity = identityOf(attr);
     const origin = this.origin = peers?.originOf(node, attr);
     if (seeks && attr.size > HASHED_BYTES_MAX) {

@@ -102,7 +102,10 @@ async function commonOf(
   return { steps, further, using: locations.map(({ label }) => label), depends: [...depends] };
 }
 
-function inMemory({ path, hash, size, version, mtimeSec, origin, stamp }: Input, bytes: Uint8Array): Input {
+function inMemory(
+  { path, hash, size, version, mtimeSec, readers, origin, stamp }: Input,
+  bytes: Uint8Array,
+): Input {
   const read: Input["read"] = (offset, into) => readBytes(bytes, offset, into);
   return {
     path,
@@ -110,6 +113,7 @@ function inMemory({ path, hash, size, version, mtimeSec, origin, stamp }: Input,
     size,
     version,
     mtimeSec,
+    readers,
     origin,
     stamp,
     read,

@@ -1,4 +1,5 @@
 import { NineError, type RequestContext } from "../../../9p/mod.ts";
+import { ALL_READERS } from "../inputs/readers.ts";
 import { Asking } from "../asking.ts";
 import { type ComputedStat, type Made, type MakeOptions, type Members, Output } from "../output.ts";
 import type { RecipeFile } from "../recipe_file.ts";
@@ -97,7 +98,8 @@ export class EachDirectory extends Output {
       const further: InputName[] = [];
       for (const { node, label } of await this.file.findFurther(recipe, search)) {
         const input = await knownInput(outputs, node, call);
-        if (!input) return {};
+        // The short answer has no room for the mode that a private input leaves its output.
+        if (input?.readers !== ALL_READERS) return {};
         further.push(input);
         using.push(label);
       }
@@ -115,7 +117,7 @@ export class EachDirectory extends Output {
         const [{ folder, name }] = files.values();
         const location = await folder.file(name);
         const input = location && await knownInput(outputs, location.node, call);
-        if (!input) continue;
+        if (!location || input?.readers !== ALL_READERS) continue;
         const steps = withLabels(unlabelled, { names: [location.name], using });
         const about = compute.peek(steps, [input, ...further]);
         if (!about || about.notes || steps.some(({ report }) => report.about?.notes)) continue;

@@ -226,7 +226,7 @@ export class MemberOutput extends Output {
     start: boolean,
   ): Promise<Input | undefined> {
     const member = this.#memberOf(open);
-    const about = { path: this.path, version: open.version, mtimeSec: open.mtimeSec };
+    const about = { path: this.path, version: open.version, mtimeSec: open.mtimeSec, readers: open.readers };
     if (member.block === undefined) {
       const input = await rangeInput(open.inputs, member, about);
       return open.stage.name === "zip" ? withZipCrc(input, member.key) : input;
@@ -236,7 +236,7 @@ export class MemberOutput extends Output {
     const block = new Inputs();
     try {
       const result = await evaluation.result(call.signal);
-      block.list.push(resultInput(result, this.path, 0));
+      block.list.push(resultInput(result, this.path, { mtimeSec: 0 }));
       await this.tree.lastBlock.keep(open, member.block, result);
       return await rangeInput(block, member, about);
     } finally {
@@ -279,6 +279,7 @@ function withListed(
   listed: Listed,
 ): ComputedStat {
   const { mtimeSec, executable } = member;
-  if (mtimeSec !== undefined) return { size, version, mtimeSec, executable };
-  return { size, version, mtimeSec: listed.mtimeSec, changedMs: listed.changedMs, executable };
+  const { readers } = listed;
+  if (mtimeSec !== undefined) return { size, version, mtimeSec, executable, readers };
+  return { size, version, mtimeSec: listed.mtimeSec, changedMs: listed.changedMs, executable, readers };
 }

@@ -9,7 +9,7 @@ import type { ComputedStat, Opened } from "../output.ts";
 export async function rangeInput(
   source: Inputs,
   member: Member,
-  { path, version, mtimeSec }: Pick<Input, "path" | "version" | "mtimeSec">,
+  { path, version, mtimeSec, readers }: Pick<Input, "path" | "version" | "mtimeSec" | "readers">,
 ): Promise<Input> {
   const at = member.at!;
   const size = member.size!;
@@ -31,6 +31,7 @@ export async function rangeInput(
     size,
     version,
     mtimeSec,
+    readers,
     whole: () => undefined,
     read: (offset, into) => offset >= size ? 0 : whole.read(at + offset, into.subarray(0, size - offset)),
     verify,

@@ -34,6 +34,8 @@ export interface Listed {
   readonly version: number;
   /** Of the inputs, in seconds since 1970. */
   readonly mtimeSec: number;
+  /** The read bits that the inputs have. */
+  readonly readers: number;
   /** See `Look`. */
   readonly changedMs: number | undefined;
   /** The stages after the tree translator. They apply to each file. */
@@ -155,7 +157,7 @@ export class OutputTree {
         const result = await evaluate(stages.slice(0, index), request.inputs);
         if (!result) return undefined;
         inputs.list.push(
-          resultInput(result, `the output of ${stages[index - 1].name}`, evaluations[0].mtimeSec),
+          resultInput(result, `the output of ${stages[index - 1].name}`, evaluations[0]),
         );
       }
       if (inputs.list.length === 1) inputs.list.push(...companions.map((suffix) => textInput("", suffix, 0)));
@@ -170,6 +172,7 @@ export class OutputTree {
       return opened = {
         listing,
         ...state,
+        readers: evaluations[0].readers,
         changedMs: source.outputs.times.changedMs(source.path, state),
         rest,
         isRestTree: await trees.makesTree(rest),

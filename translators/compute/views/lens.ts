@@ -87,7 +87,9 @@ export class Lens implements Disposable {
       const evaluation = (await this.outputs.options.compute.evaluate(path, stages, inputs, call))!;
       try {
         return this.hold(
-          resultInput(await evaluation.result(call.signal), `the new input of ${stage.name}`, 0),
+          resultInput(await evaluation.result(call.signal), `the new input of ${stage.name}`, {
+            mtimeSec: 0,
+          }),
         );
       } finally {
         evaluation.release();
