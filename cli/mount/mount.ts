@@ -1,5 +1,6 @@
 import { mkdirSync } from "node:fs";
 import type { Command } from "../base/command_line/command.ts";
+import { joinByCommas } from "../base/command_line/option_values.ts";
 import { exists } from "../../os/mod.ts";
 import { clearDeadMount } from "./dead_mount.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
@@ -27,6 +28,7 @@ export function define(command: Command): void {
     .option(
       "-o, --options <list>",
       "for /etc/fstab: addr=, home=, aname=, wait=, allow_other, allow_stale, ro",
+      joinByCommas,
     )
     .option("--dry-run", "print the command instead of running it")
     .details(`

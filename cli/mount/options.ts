@@ -1,7 +1,6 @@
 import { ALLOW_STALE_SUFFIX } from "../../9p/client_only.ts";
 import { parseDurationIn } from "../../lib/amounts.ts";
 import { Exit } from "../base/exit.ts";
-import { warn } from "../base/output.ts";
 import type { ConnectOptions } from "../base/connect.ts";
 
 export interface MountOptions extends ConnectOptions {
@@ -48,7 +47,7 @@ export function withListedOptions(options: MountOptions): MountOptions {
     const [, name, value] = /^(addr|home|aname|wait)=(.*)$/.exec(word) ?? [];
     if (name !== undefined) {
       if ((all[name as keyof MountOptions] ?? value) !== value) {
-        warn(`${name} is given more than once, and only the last one in -o counts`);
+        throw new Exit("usage", `${name} is given more than once with different values: give only one`);
       }
       return { ...all, [name]: value };
     }

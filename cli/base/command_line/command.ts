@@ -2,7 +2,7 @@ import { Command as Commander, Help, type Option } from "commander";
 import process from "node:process";
 import { styled, styledError } from "../terminal/style.ts";
 import { wrapped } from "../terminal/wrap.ts";
-import { warnOfDroppedValues } from "./dropped_values.ts";
+import { refuseDroppedValues } from "./repeated_options.ts";
 
 const COLUMNS_MAX = 80;
 
@@ -50,7 +50,7 @@ export class Command extends Commander {
 
   override addOption(option: Option): this {
     super.addOption(option);
-    warnOfDroppedValues(this, option, this.#typed);
+    refuseDroppedValues(this, option, this.#typed);
     return this;
   }
 

@@ -25,3 +25,8 @@ export function numberWithin(min: number, max: number): (text: string) => number
     throw new InvalidArgumentError(`Write a number from ${min} to ${max}.`);
   };
 }
+
+/** The parser of an option that takes a list with commas, and may be repeated. */
+export function joinByCommas(text: string, before?: string): string {
+  return before === undefined ? text : `${before},${text}`;
+}
