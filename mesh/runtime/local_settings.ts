@@ -42,6 +42,8 @@ const schema = z.object({
     awaited: z.array(z.string()),
     /** The last operation with which this node changed the share by itself, as for a newcomer. */
     automatic: z.string().optional(),
+    /** The share ends when its entry is gone. Absent once a command has taken the share over, and in the records of 0.6.0. */
+    endsWithEntry: z.boolean().optional(),
   }))
     .optional(),
   /** When a peer last returned an operation that this node had written and lost, as in a rollback of its disk. */

@@ -178,6 +178,7 @@ export class NodeMesh {
         await runCommand(line, mesh, volumes, by);
         if (!this.#node.config.shares?.some(({ volume }) => volume === local)) return;
         // The entry would undo the command at the next `lux9 apply`.
+        volumes.shares.release(local);
         await this.#node.configuration.edit(
           `${line.verb} ${local}`,
           (text) => unsharedIn(text, local),

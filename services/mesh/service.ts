@@ -1,5 +1,5 @@
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
-import type { VolumeHost } from "../../mesh/replication/shares/mod.ts";
+import type { MeshVolumes, VolumeHost } from "../../mesh/replication/shares/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { type Change, type Config, KEYS } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
@@ -104,7 +104,7 @@ export const mesh = declareService({
           ...shareChanges(
             node.config,
             next,
-            nodeMesh.value?.volumes?.shares.overruled ?? [],
+            nodeMesh.value?.volumes?.shares,
             node.configuration.isExplicit,
           ),
           ...subscriptionChanges(node.config, next, isInMesh(node.home)),
@@ -139,19 +139,21 @@ function meshChanges({ mesh: now = {} }: Config, { mesh: next = {} }: Config, is
 function shareChanges(
   { shares: now = [] }: Config,
   { shares: next = [] }: Config,
-  overruled: readonly { volume: string }[],
+  declared: MeshVolumes["shares"] | undefined,
   isExplicit: boolean,
 ): Change[] {
   const key = "shares";
   return [...new Set([...now, ...next].map(({ volume }) => volume))].flatMap((volume): Change[] => {
     const [before, after] = [now, next].map((shares) => shares.find((one) => one.volume === volume));
-    const isOverruled = overruled.some((one) => one.volume === volume);
+    const isOverruled = declared?.overruled.some((one) => one.volume === volume);
     if (JSON.stringify(before) === JSON.stringify(after) && !(isOverruled && isExplicit)) return [];
     if (!after) {
       return [{
         key,
         action: "remove",
-        text: `stop declaring ${volume}; it stays shared until lux9 unshare ${volume}`,
+        text: declared?.endsWithEntry(volume)
+          ? `stop sharing ${volume}; the replicas stay, but no longer sync`
+          : `stop declaring ${volume}`,
       }];
     }
     const terms = `${after.readOnly ? ", read-only" : ""}${

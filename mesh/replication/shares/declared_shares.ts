@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Serial } from "../../../lib/async/serial.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { type Member, type SharedVolume, unsharing } from "../../membership/mod.ts";
-import type { RunningMesh } from "../../runtime/mod.ts";
+import type { LocalSettings, RunningMesh } from "../../runtime/mod.ts";
 import { changesOf } from "./declared_share_history.ts";
 import { nextShareStep, type Share, type ShareStep, termsText } from "./declared_share_step.ts";
 
@@ -15,7 +15,7 @@ export interface DeclaredSharesOptions {
   share(terms: Share): Promise<void>;
   /** Takes a copy of the shared volume `name` as the local volume `as`. */
   subscribe(name: string, as: string): Promise<void>;
-  /** Tells the user of a grant that no command has printed. */
+  /** Tells the user of a change of access that no command may have printed. */
   report(message: string): void;
 }
 
@@ -35,6 +35,10 @@ interface Entry {
 export class DeclaredShares {
   readonly #options: DeclaredSharesOptions;
   #entries = new Map<string, Entry>();
+  /** False until lux9.yaml is known, and after `close`. No entry counts as removed then. */
+  #isSet = false;
+  /** Why the shares of removed entries could not be ended, by volume. */
+  readonly #unended = new Map<string, string>();
   readonly #turn = new Serial();
 
   constructor(options: DeclaredSharesOptions) {
@@ -42,7 +46,10 @@ export class DeclaredShares {
   }
 
   get waiting(): { volume: string; reason: string }[] {
-    return [...this.#entries].flatMap(([volume, { reason }]) => reason ? [{ volume, reason }] : []);
+    return [
+      ...[...this.#entries].flatMap(([volume, { reason }]) => reason ? [{ volume, reason }] : []),
+      ...[...this.#unended].map(([volume, reason]) => ({ volume, reason })),
+    ];
   }
 
   get overruled(): { volume: string; reason: string }[] {
@@ -53,6 +60,7 @@ export class DeclaredShares {
 
   /** Resolves when each entry has been tried. */
   set(shares: readonly Share[], occasion: Occasion): Promise<void> {
+    this.#isSet = true;
     this.#entries = new Map(shares.map((share) => {
       const before = this.#entries.get(share.volume);
       const isSame = before && isDeepStrictEqual(before.share, share);
@@ -63,14 +71,57 @@ export class DeclaredShares {
     return this.retry();
   }
 
+  /** Whether the removal of this volume's entry ends a share. Another node's share is not this node's to end. */
+  endsWithEntry(volume: string): boolean {
+    const { kept, settings } = this.#options.mesh();
+    return this.#held({ volume })?.sharer === kept.key &&
+      settings.declared?.find((one) => one.volume === volume)?.endsWithEntry === true;
+  }
+
+  /** Call when a command has taken the share over, before its entry is removed: that removal ends nothing. */
+  release(volume: string): void {
+    this.#entries.delete(volume);
+    if (this.endsWithEntry(volume)) this.#amend(volume, { endsWithEntry: undefined });
+  }
+
+  close(): void {
+    this.#isSet = false;
+    this.#entries = new Map();
+  }
+
   /** Never rejects: a failure becomes the entry's reason. */
   async retry(): Promise<void> {
-    if (this.#entries.size === 0) return;
+    if (this.#entries.size === 0 && this.#removed.length === 0) return;
     await this.#turn.run(async () => {
+      this.#unended.clear();
+      for (const volume of this.#removed) {
+        try {
+          this.#end(volume);
+        } catch (thrown) {
+          this.#unended.set(volume, `its entry is removed, but the share has not ended: ${reasonOf(thrown)}`);
+        }
+      }
       for (const entry of this.#entries.values()) {
         await this.#apply(entry).catch((thrown) => entry.reason = reasonOf(thrown));
       }
     });
+  }
+
+  /** The volumes whose entries were applied, and are gone. */
+  get #removed(): string[] {
+    const records = this.#isSet ? this.#options.mesh().settings.declared ?? [] : [];
+    return records.filter((one) => one.endsWithEntry && !this.#entries.has(one.volume)).map((one) =>
+      one.volume
+    );
+  }
+
+  #end(volume: string): void {
+    if (!this.endsWithEntry(volume)) return this.#amend(volume, { endsWithEntry: undefined });
+    const { kept } = this.#options.mesh();
+    kept.write(unsharing(kept.membership, this.#held({ volume })!));
+    // No entry has these terms, so one that is put back counts as new.
+    this.#amend(volume, { endsWithEntry: undefined, terms: "" });
+    this.#options.report(`${volume} is no longer shared, since its entry in lux9.yaml is removed`);
   }
 
   async #apply(entry: Entry): Promise<void> {
@@ -133,13 +184,18 @@ export class DeclaredShares {
     const { volume } = entry.share;
     const records = mesh.settings.declared ?? [];
     const isNew = this.#isNew(entry);
-    if (!isNew && records.some((one) => one.volume === volume)) return;
+    const before = records.find((one) => one.volume === volume);
+    if (!isNew && before) {
+      const isDeclared = this.#entries.get(volume) === entry;
+      if (isDeclared && !before.endsWithEntry) this.#amend(volume, { endsWithEntry: true });
+      return;
+    }
     const removed = [...mesh.kept.membership.members.values()].filter((one) => one.removed).map(({ name }) =>
       name
     );
     // Removed nodes are not awaited, as their access may have been withdrawn. A replacement inherits any access that remained.
     const awaited = missing.filter((name) => isNew || !removed.includes(name));
-    const record = { volume, terms: termsText(entry.share), awaited };
+    const record = { volume, terms: termsText(entry.share), awaited, endsWithEntry: true };
     mesh.settings = {
       ...mesh.settings,
       declared: [...records.filter((one) => one.volume !== volume), record],
@@ -153,8 +209,13 @@ export class DeclaredShares {
     const held = this.#held(share);
     const automatic = held &&
       changesOf(mesh.kept, held.id).findLast(({ author }) => author === mesh.kept.key)?.id;
+    this.#amend(share.volume, { automatic });
+  }
+
+  #amend(volume: string, fields: Partial<NonNullable<LocalSettings["declared"]>[number]>): void {
+    const mesh = this.#options.mesh();
     const declared = mesh.settings.declared?.map((one) =>
-      one.volume === share.volume ? { ...one, automatic } : one
+      one.volume === volume ? { ...one, ...fields } : one
     );
     mesh.settings = { ...mesh.settings, declared };
   }

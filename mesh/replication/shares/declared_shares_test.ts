@@ -43,7 +43,13 @@ class Sharer {
   }
 
   async start(entry = NOTES): Promise<DeclaredShares> {
-    const shares = new DeclaredShares({
+    const shares = this.create();
+    await shares.set([entry], "start");
+    return shares;
+  }
+
+  create(): DeclaredShares {
+    return new DeclaredShares({
       mesh: () => this,
       holderOf: (name) => name,
       volumeId: () => Promise.resolve(VOLUME_ID),
@@ -51,8 +57,6 @@ class Sharer {
       subscribe: () => Promise.resolve(this.hold()),
       report: (message) => this.reports.push(message),
     });
-    await shares.set([entry], "start");
-    return shares;
   }
 }
 
@@ -133,3 +137,34 @@ for (const kind of ["share", "unshare"] as const) {
     assert.equal(node.nodes, "beta,guest");
   });
 }
+
+for (const occasion of ["explicit", "change", "start"] as const) {
+  Deno.test(`DeclaredShares: a removed entry ends its share (${occasion}), and shares again when it is put back`, async () => {
+    const node = new Sharer();
+    const shares = await node.start();
+    const { id } = node.shared!;
+    await (occasion === "start" ? node.create() : shares).set([], occasion);
+    assert.equal(node.shared, undefined);
+    await node.start();
+    assert.deepEqual([node.shared!.id, node.nodes], [id, "beta,guest"]);
+  });
+}
+
+Deno.test("DeclaredShares: a share outlasts a stop, an entry that a command removed, and one that 0.6.0 removed", async () => {
+  const node = new Sharer();
+  let shares = await node.start();
+  shares.close();
+  await shares.retry();
+  await node.create().retry();
+  assert.ok(node.shared);
+
+  shares = await node.start();
+  shares.release("notes");
+  await shares.set([], "change");
+  await node.create().set([], "start");
+  assert.ok(node.shared);
+
+  node.settings = { ...node.settings, declared: [{ volume: "notes", terms: "beta", awaited: [] }] };
+  await node.create().set([], "start");
+  assert.ok(node.shared);
+});

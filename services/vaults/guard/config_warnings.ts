@@ -12,6 +12,11 @@ export async function configWarnings(guard: LastCopyGuard, now: Config, next: Co
     if (require && require !== before?.require) terms.push(`require=${require}`);
     if (terms.length > 0) commands.push({ key: "shares", words: ["share", volume, ...terms] });
   }
+  for (const { volume } of now.shares ?? []) {
+    if (!next.shares?.some((one) => one.volume === volume)) {
+      commands.push({ key: "shares", words: ["unshare", volume] });
+    }
+  }
   for (const { volume, paused } of next.subscriptions ?? []) {
     const wasPaused = now.subscriptions?.find((one) => one.volume === volume)?.paused;
     if (paused && !wasPaused) commands.push({ key: "subscriptions", words: ["pause", volume] });
