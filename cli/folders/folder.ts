@@ -130,18 +130,20 @@ Examples:
 function defineAdd(command: Command): void {
   withConnectOptions(command)
     .argument("<folder>", "a folder of this machine")
-    .argument("[path]", "a directory in a volume (default: /data/NAME; in a mesh, the shared volume NAME)")
+    .argument("[path]", "a directory in a volume (default: /data/NAME)")
     .addOption(new Option("--receive-only", "changes in the folder stay there").conflicts("sendOnly"))
+    .option("--no-receive-only", "send them again")
     .option("--send-only", "nothing is written to the folder")
+    .option("--no-send-only", "write to it again")
     .addOption(thinOption())
     .option("--no-thin", "make a thin folder ordinary again")
     .option("--no-wait", "return before the folder is in sync")
     .details(`
 Either side may be missing, or have files: each gets those of the other. Where
 they differ, the folder's file becomes NAME.conflict-…. For a folder that is
-synced already, this changes the direction; --thin or --no-thin alone keeps it.
-In a mesh, a folder without a PATH is shared with all members. A terminal asks
-first. To keep the folder private, give a PATH in a volume that is not shared.
+synced already, this changes only the settings that you name.
+In a mesh and without a PATH, a terminal asks whether to share the folder with
+all members. Otherwise it stays private, in a new volume if /data is shared.
 
 ${THIN_HELP}
 

@@ -32,7 +32,7 @@ lux9 help TOPIC: ${TOPICS.join(", ")}, plugins
 
 const WAYS = `Serve, sync, mount or link?
   lux9 share DIR --sync    keeps a folder the same on several machines
-  lux9 folder add DIR      gives a folder a history; in a mesh, also shares it
+  lux9 folder add DIR      gives a folder a history; in a mesh, asks to share it
   lux9 vault add DIR DISK  backs a folder up
   lux9 serve DIR PATH      shows a folder in the tree, without copy or history
   lux9 mount DIR           shows the whole tree as a folder, while the node runs

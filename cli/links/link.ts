@@ -13,6 +13,7 @@ import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts"
 import { note, print, printJson, printLines, printTable, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 import { progress } from "../base/terminal/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
@@ -61,7 +62,7 @@ function defineAdd(command: Command): void {
     .addOption(new Option("--recipe <path>", "follow the output of this recipe instead").conflicts("from"))
     .option("--trusted", "take changes without approval")
     .option("--no-trusted", "ask for approval again")
-    .option("--no-share", "do not share a new volume dotfiles with the mesh")
+    .option("--no-share", "do not ask whether to share a new volume dotfiles")
     .details(`
 If the volume has the file already, its version wins. A file that differs here is kept in /vol/link-history.
 ${EXAMPLES}`)
@@ -114,11 +115,15 @@ async function provideVolume(
       throw new NineError("ENOENT", `${path} does not exist`);
     }
   }
+  const isShared = mesh && share && !json && TERMINAL.canAsk &&
+    saysYes(
+      `Share the new volume ${DOTFILES} with all members of the mesh? Otherwise it stays on this machine.`,
+    );
   await order(tree, ["volume", "create", DOTFILES], "/ctl");
   await tree.setattr(`/vol/${DOTFILES}`, { mode: 0o700 });
-  if (mesh && share) await orderMesh(tree, ["share", DOTFILES]);
+  if (isShared) await orderMesh(tree, ["share", DOTFILES]);
   (json ? note : print)(
-    mesh && share
+    isShared
       ? `Made the volume ${DOTFILES}, and shared it with all nodes of the mesh`
       : `Made the volume ${DOTFILES}. In a mesh, lux9 share ${DOTFILES} offers it to other nodes`,
   );

@@ -71,7 +71,7 @@ Deno.test("commands tell the truth about a thin folder", (t) =>
       assert.match((await attempt("folder", "revert", photos)).err, /a\.jpg: .*no copy of these contents/);
       assert.equal(Deno.readTextFileSync(`${photos}/a.jpg`), "edited");
       Deno.writeFileSync(`${photos}/a.jpg`, original);
-      await run("folder", "add", photos);
+      await run("folder", "add", photos, "--no-receive-only");
     });
 
     await t.step("the advice for a moved folder works", async () => {

@@ -46,7 +46,7 @@ async function role(node: string, role: string, { recovery, ...options }: Option
     volumes.some(({ holders }) => holders.includes(node))
   ) {
     warn(
-      `Folders that ${node} synced as a reader are still receive-only. To send their changes, run there: lux9 folder add FOLDER /vol/VOLUME`,
+      `Folders that ${node} synced as a reader are still receive-only. To send their changes, run there: lux9 folder add FOLDER --no-receive-only`,
     );
   }
 }

@@ -1,13 +1,14 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
-import { exists, Exit, ignoreErrno, resolvePath } from "../../../os/mod.ts";
+import { exists, Exit, ignoreErrno, isWithin, resolvePath } from "../../../os/mod.ts";
 import { addFolder, folderOf, type FolderRow, foldersOf, isGone, removeNewVolume } from "./folder_files.ts";
 import { syncFolder } from "./sync_folder.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { checkFolder } from "./folder_space.ts";
 import { basename } from "node:path";
-import { freePath, meshSyncWords } from "./default_place.ts";
+import type { MeshStatus } from "../../mesh/mod.ts";
+import { backupNameOf, freePath, meshSyncWords } from "./default_place.ts";
 import { wantsSharing } from "./wants_sharing.ts";
 import { addFlags } from "../../folders/sync/add_flags.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -32,27 +33,45 @@ export async function setUpFolder(
   const folder = await folderOf(tree, given);
   const synced = await foldersOf(tree);
   const before = synced.find((one) => one.folder === folder);
-  // Making a folder thin to free space must not start sending changes that it has kept back.
-  let direction = before && thin !== undefined ? before.direction : "both";
-  if (receiveOnly) direction = "receive-only";
-  if (sendOnly) direction = "send-only";
+  const direction = directionAfter(before?.direction ?? "both", { receiveOnly, sendOnly });
   path ??= before?.path;
   if (path === undefined) {
     checkNotMovedThin(folder, synced);
     warnOfMoves(ui, folder, synced);
     const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
     path = freePath(`/data/${basename(folder)}`, [...mounts, ...synced].map((one) => one.path));
-    const mesh = await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json"));
-    const isInMesh = mesh !== undefined && JSON.parse(mesh).mesh;
-    // A folder that only receives gives nothing away, and the command refuses --no-wait.
-    if (isInMesh && (receiveOnly || !wait || await wantsSharing(ui, tree, folder, path))) {
-      return { words: await meshSyncWords(tree, folder), direction };
+    const text = await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json"));
+    const mesh: MeshStatus | undefined = text && JSON.parse(text);
+    if (mesh?.mesh) {
+      const place = path;
+      const isPlaceShared = mesh.volumes.some(({ here }) => here?.at.some((at) => isWithin(place, at)));
+      // A folder that only receives gives nothing away, and the command refuses --no-wait.
+      const isRefused = !wait && (ui.canAsk || isPlaceShared);
+      if (receiveOnly || isRefused || wantsSharing(ui, mesh, folder)) {
+        return { words: await meshSyncWords(tree, folder), direction };
+      }
+      if (isPlaceShared) {
+        const taken = [...await volumesOf(tree), ...mesh.volumes].map(({ name }) => name);
+        await syncNewVolume(ui, tree, folder, freePath(backupNameOf(folder), taken), { sendOnly, thin });
+        return undefined;
+      }
     }
   }
   const wanted = { folder, path: resolvePath(path), direction, thin };
   wanted.thin = await checkFolder(ui, tree, wanted);
   if (wait) await syncFolder(ui, tree, wanted);
   else await addFolder(ui, tree, wanted);
+}
+
+/** A direction stays until an option names it, so that a folder does not start to send the changes that it has kept back. */
+function directionAfter(
+  before: FolderRow["direction"],
+  { receiveOnly, sendOnly }: Pick<FolderOptions, "receiveOnly" | "sendOnly">,
+): FolderRow["direction"] {
+  if (receiveOnly) return "receive-only";
+  if (sendOnly) return "send-only";
+  const isLifted = (before === "receive-only" ? receiveOnly : sendOnly) === false;
+  return isLifted ? "both" : before;
 }
 
 /** Syncs a folder with a new volume. Unlike a folder in /data, it can later be shared and backed up by itself. */
@@ -78,6 +97,16 @@ export async function setUpInNewVolume(
   if ((await volumesOf(tree)).some((one) => one.name === name)) {
     throw new Exit("failed", `This node already has a volume ${name}: choose another name for the volume`);
   }
+  await syncNewVolume(ui, tree, folder, name, options);
+}
+
+async function syncNewVolume(
+  ui: FrontEnd,
+  tree: Tree,
+  folder: string,
+  name: string,
+  options: Pick<FolderOptions, "sendOnly" | "thin">,
+): Promise<void> {
   const wanted = {
     folder,
     path: `/vol/${name}`,

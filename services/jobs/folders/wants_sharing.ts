@@ -1,43 +1,24 @@
 import { basename } from "node:path";
-import type { Tree } from "../../../9p/mod.ts";
-import { Exit } from "../../../os/mod.ts";
-import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
+import type { MeshStatus } from "../../mesh/mod.ts";
 import type { FrontEnd } from "../front_end.ts";
 
-/**
- * Decides whether `folder add FOLDER` in a mesh shares the folder, or syncs it with `privatePath` in the volume `data`.
- * Outside a mesh the same command is private, so a terminal asks. Scripts rely on the sharing, and get a warning.
- */
-export async function wantsSharing(
-  ui: FrontEnd,
-  tree: Tree,
-  folder: string,
-  privatePath: string,
-): Promise<boolean> {
-  const { volumes } = await meshStatusOf(tree);
+/** Decides whether `folder add FOLDER` in a mesh shares the folder. Outside a mesh that command is private, so only a yes does. */
+export function wantsSharing(ui: FrontEnd, { volumes }: MeshStatus, folder: string): boolean {
   const name = basename(folder);
-  const readers = volumes.some((volume) => volume.name === name)
-    ? `the nodes that may read the mesh's volume ${name}`
-    : "all members of the mesh";
-  const isDataShared = volumes.some(({ here }) => here?.name === "data");
-  const add = `lux9 folder add ${shellWord(folder)}`;
-  const command = isDataShared
-    ? `lux9 volume create NAME && ${add} /vol/NAME`
-    : `${add} ${shellWord(privatePath)}`;
-  if (!ui.canAsk) {
-    ui.warn(
-      visible(`Without a PATH, this shares ${folder} with ${readers}. The private form is: ${command}`),
-    );
-    return true;
+  const isInMesh = volumes.some((volume) => volume.name === name);
+  if (ui.canAsk) {
+    const readers = isInMesh
+      ? `the nodes that may read the mesh's volume ${name}`
+      : "all members of the mesh";
+    return ui.saysYes(visible(`Share ${folder} with ${readers}? Otherwise it stays on this machine.`));
   }
-  if (ui.saysYes(visible(`Share ${folder} with ${readers}? Otherwise it stays on this machine.`))) {
-    return true;
-  }
-  if (!isDataShared) return false;
-  throw new Exit(
-    "failed",
-    visible(`Nothing was added, as /data is shared too. To keep the folder private: ${command}`),
-  );
+  const instead = isInMesh
+    ? `To sync it with the mesh's volume ${name} instead: lux9 folder rm ${
+      shellWord(folder)
+    } && lux9 subscribe ${shellWord(name)} --sync`
+    : "To share a folder instead, add it with lux9 share --sync";
+  ui.note(visible(`${folder} stays on this machine. ${instead}${isInMesh ? ` ${shellWord(folder)}` : ""}`));
+  return false;
 }

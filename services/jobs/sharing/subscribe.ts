@@ -4,6 +4,7 @@ import { visible } from "../../../lib/text/escape.ts";
 import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
 import { pollUntil } from "../../../lib/async/poll.ts";
 import { exists, Exit, joinPath } from "../../../os/mod.ts";
+import { foldersOf } from "../folders/folder_files.ts";
 import { showArrival, syncFolder } from "../folders/sync_folder.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
@@ -103,8 +104,11 @@ export async function subscribeOn(
   const displaced = steps?.isShown(idOf(name)) ? idOf(name) : undefined;
   // A merge compares contents, so it needs the complete copy.
   const namesFirst = options.sync !== undefined && own === undefined && displaced === undefined;
-  const direction = shared?.access === "read" || isReceiveOnly ? "receive-only" : "both";
   const synced = options.sync === undefined ? undefined : realFolder(options.sync);
+  const present = synced && (await foldersOf(tree)).find((one) => one.folder === synced)?.direction;
+  const isLifted = present === "receive-only" && receiveOnly === false;
+  const kept = present && !isLifted ? present : "both";
+  const direction = shared?.access === "read" || isReceiveOnly ? "receive-only" : kept;
   let { thin } = options;
   // In the other cases the node refuses the subscription.
   if (shared?.access !== undefined && (goesOn || here === undefined)) {
