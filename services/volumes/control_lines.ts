@@ -120,7 +120,7 @@ export async function answerQuery(volumes: Volumes, line: string): Promise<unkno
     const { momentsOfRemoved } = await loadMoments();
     return await momentsOfRemoved(await volumes.store(name), namesIn(path));
   }
-  if (about === "snapshots" && name !== undefined && path === undefined) {
+  if ((about === "snapshots" || about === "deleted") && name !== undefined && path === undefined) {
     return await (await volumes.store(name)).report(about, []);
   }
   if (about !== "usage" && about !== "purge" || path === undefined || more.length > 0) {
@@ -128,7 +128,7 @@ export async function answerQuery(volumes: Volumes, line: string): Promise<unkno
       "EINVAL",
       `${
         JSON.stringify(line)
-      }: write usage|purge|removed VOLUME PATH, snapshots VOLUME, or moments VOLUME PATH WHEN…`,
+      }: write usage|purge|removed VOLUME PATH, snapshots|deleted VOLUME, or moments VOLUME PATH WHEN…`,
     );
   }
   return await (await volumes.store(name)).report(about, namesIn(path));

@@ -20,6 +20,7 @@ import { keptForCopies } from "./file_rows.ts";
 import { dropFromHistory, excessOf, noteShortened } from "./history_bound.ts";
 import { SPARED_DAYS } from "./limit_rules.ts";
 import { LiveIds } from "./live_ids.ts";
+import { deletedFiles } from "./deleted_files.ts";
 import { Purge } from "./purge.ts";
 import { snapshotGaps } from "./snapshot_gaps.ts";
 import type { Protection, Question, Reports, Retention } from "../volume/mod.ts";
@@ -236,6 +237,7 @@ export class Collector {
 
   report({ about, path }: Question): Reports[keyof Reports] {
     if (about === "snapshots") return snapshotGaps(this.#db, this.#contents.reader);
+    if (about === "deleted") return deletedFiles(this.#db, this.#contents);
     return about === "usage"
       ? diskUsage(this.#db, this.#contents, path)
       : new Purge(this.#db, this.#contents, path).report();

@@ -3,7 +3,13 @@ import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { copyKey, newCopyKey } from "../record/mod.ts";
 import { type Copy, meet, World } from "../testing/copies.ts";
-import { type PurgeReport, RETENTION, type Retention, type UsageReport } from "../volume/mod.ts";
+import {
+  type DeletedReport,
+  type PurgeReport,
+  RETENTION,
+  type Retention,
+  type UsageReport,
+} from "../volume/mod.ts";
 
 function collect(copy: Copy, retention: Retention, purged?: string): void {
   const { packs } = copy.writer.garbage.collect(retention, purged?.split("/"));
@@ -206,4 +212,28 @@ Deno.test("purge erases a file that arrived together with its removal", () =>
   }, (first) => {
     first.writer.copy.letIn(copyKey(newCopyKey()).publicKey);
     first.mkdir("keys");
+  }));
+
+Deno.test("the report of deleted files names each by the path that purges it, and leaves out earlier versions", () =>
+  World.with(2, ([copy, other]) => {
+    const deleted = (of: Copy) =>
+      (of.writer.garbage.report({ about: "deleted", path: [] }) as DeletedReport).paths;
+    copy.mkdir("old");
+    copy.write("old/pay", "boss 99999");
+    copy.write("plan", "first plan");
+    copy.write("plan.tmp", "second plan");
+    copy.mv("plan.tmp", "plan");
+    meet([copy, other]);
+    assert.deepEqual(deleted(copy), []);
+    copy.rm("old/pay");
+    copy.mv("old", "new");
+    copy.write("brief", "gone before the other copy saw it");
+    copy.rm("brief");
+    meet([copy, other]);
+    assert.deepEqual(deleted(copy), ["brief", "old/pay"]);
+    assert.ok(deleted(other).includes("old/pay"));
+    for (const one of [copy, other]) {
+      for (const path of deleted(one)) purge(one, path);
+      assert.deepEqual(deleted(one), []);
+    }
   }));

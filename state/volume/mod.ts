@@ -37,7 +37,15 @@ export {
 } from "./messages.ts";
 export { now } from "./now.ts";
 export type { VolumeStoreOptions } from "./options.ts";
-export type { PurgeReport, Question, Reports, SnapshotsReport, Usage, UsageReport } from "./reports.ts";
+export type {
+  DeletedReport,
+  PurgeReport,
+  Question,
+  Reports,
+  SnapshotsReport,
+  Usage,
+  UsageReport,
+} from "./reports.ts";
 export { VolumeStore } from "./volume_store.ts";
 export type { FetchSearch } from "./copies/on_demand.ts";
 

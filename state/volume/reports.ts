@@ -51,6 +51,15 @@ export interface SnapshotsReport {
   readonly incomplete: readonly { readonly name: string; readonly files: number; readonly paths: string[] }[];
 }
 
+/** The deleted files whose contents a volume still has. */
+export interface DeletedReport {
+  /** From the volume's root, without a leading slash. */
+  readonly paths: readonly string[];
+  readonly hasMore: boolean;
+  /** The index lacks the latest changes, as on a full disk. */
+  readonly isBehind?: boolean;
+}
+
 /** A query from the main isolate to the Worker. `path` lists the names from the root on. */
 export interface Question {
   readonly about: keyof Reports;
@@ -61,4 +70,5 @@ export interface Reports {
   readonly usage: UsageReport;
   readonly purge: PurgeReport;
   readonly snapshots: SnapshotsReport;
+  readonly deleted: DeletedReport;
 }
