@@ -3,6 +3,7 @@ import type { Command } from "../base/command_line/command.ts";
 import { createInvitation, USES_MAX } from "../../faces/client/invitation/mod.ts";
 import { numberWithin, secondsOf } from "../base/command_line/option_values.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
+import { Exit } from "../base/exit.ts";
 import { withMesh } from "./with_mesh.ts";
 import { withVaultWarnings } from "./with_vault_warnings.ts";
 import { momentText } from "../base/text/field_text.ts";
@@ -12,8 +13,15 @@ import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
-import { cancelInvitation, listInvitations } from "./open_invitations.ts";
+import {
+  cancelInvitation,
+  invitationsEndingWith,
+  listInvitations,
+  reportCancelled,
+} from "./open_invitations.ts";
 import { warnAfterRevocation, warnBeforeRevocation } from "./revocation_warnings.ts";
+import { confirmHistory } from "../../services/jobs/sharing/confirm_history.ts";
+import { findShare } from "../../lib/text/mesh_names.ts";
 import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
@@ -22,6 +30,7 @@ interface Options extends ConnectOptions {
   uses: number;
   replace?: string;
   only?: string;
+  withHistory?: boolean;
   list?: boolean;
   cancel?: string;
   json?: boolean;
@@ -46,6 +55,7 @@ export function define(command: Command): void {
     .option("--uses <count>", "how many nodes may join with it", numberWithin(1, USES_MAX), 1)
     .option("--replace <node>", "remove this node, and give its name to the new one")
     .option("--only <volume>", "admit a guest, who gets this shared volume and nothing else")
+    .option("--with-history", "with --only: the guest may read deleted and ignored files")
     .addOption(new Option("--list", "show the open invitations").conflicts([...TERMS, "cancel"]))
     .addOption(new Option("--cancel <id>", "end an open invitation").conflicts(TERMS))
     .option("--json", "as JSON")
@@ -58,6 +68,8 @@ A vault is a relay that also stores volumes, encrypted: see lux9 help vault.
 
 A member or reader can subscribe to every volume that is shared without --with.
 For another person, use --only; with --role reader, that guest cannot write.
+A guest gets the volume's history. If that has deleted or ignored files, they
+are listed, and a terminal asks first. A script needs --with-history.
 The first --only or --cancel in a mesh needs every member to have been online.
 
 Examples:
@@ -71,8 +83,11 @@ Examples:
 }
 
 async function invite(
-  { role, expires, uses, replace, only, list, cancel, json, ...options }: Options,
+  { role, expires, uses, replace, only, withHistory, list, cancel, json, ...options }: Options,
 ): Promise<void> {
+  if (withHistory && only === undefined) {
+    throw new Exit("usage", "--with-history is for a guest: add --only VOLUME");
+  }
   dryRunNeeds("--replace", replace !== undefined, options);
   if (list) return await withMesh(options, (tree) => listInvitations(tree, json));
   if (cancel !== undefined) return await withMesh(options, (tree) => cancelInvitation(tree, cancel, json));
@@ -87,15 +102,22 @@ async function invite(
   }
   const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);
   const line = await withMesh(options, async (tree) => {
-    const { forward, ...inviter } = await meshStatusOf(tree);
+    const inviter = await meshStatusOf(tree);
+    if (only !== undefined && !withHistory) {
+      await confirmHistory(TERMINAL, tree, findShare(inviter.volumes, only).here?.name);
+    }
     if (replace !== undefined) await warnBeforeRevocation(tree, replace);
     const line = await withVaultWarnings(
       tree,
       replace === undefined ? undefined : ["revoke", replace],
       () => createInvitation(tree, inviter, { role, until, uses, replace, only }),
     );
-    if (replace !== undefined) await warnAfterRevocation(tree, replace, { isReplaced: true });
-    if (forward !== undefined) {
+    if (replace !== undefined) {
+      const isRevoked = inviter.members.some(({ name }) => name === replace);
+      if (isRevoked) await reportCancelled(tree, invitationsEndingWith(inviter, replace));
+      await warnAfterRevocation(tree, replace, { isReplaced: true });
+    }
+    if (inviter.forward !== undefined) {
       const networks = `this local network${inviter.yggdrasil === undefined ? "" : " and over Yggdrasil"}`;
       note(`The invitation works in ${networks}. For other networks, see lux9 mesh netcheck`);
     }

@@ -2,8 +2,6 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { visible, warn } from "../base/output.ts";
-import { counted } from "../../lib/text/counted.ts";
-import { momentText } from "../base/text/field_text.ts";
 import { meshStatusOf, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { askPublishers } from "../../faces/client/modules/mod.ts";
 
@@ -44,7 +42,7 @@ export async function warnAfterRevocation(
   node: string,
   { isReplaced = false } = {},
 ): Promise<void> {
-  const { removed = [], invitations = [], volumes = [] } = await meshStatusOf(tree).catch(() => undefined) ??
+  const { removed = [], volumes = [] } = await meshStatusOf(tree).catch(() => undefined) ??
     {};
   for (const { name, isReversible, overruledBy } of removed) {
     if (name === node && isReversible) {
@@ -63,13 +61,5 @@ export async function warnAfterRevocation(
   for (const { name, sharer, isReadOnly } of isReplaced ? [] : volumes) {
     if (sharer !== node || !isReadOnly) continue;
     warn(`Only ${node} could change the volume ${name}. To pass that on: lux9 share ${name} --owner NODE`);
-  }
-  for (const { id, role, usesLeft, expires, replaces } of invitations) {
-    if (replaces === node) continue;
-    const until = momentText(new Date(expires * 1000).toISOString());
-    warn(
-      `An invitation as ${role} has ${counted(usesLeft, "use")} left until ${until}. ` +
-        `If ${node} has it, it can join again: lux9 invite --cancel ${id} ends it`,
-    );
   }
 }

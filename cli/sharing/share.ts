@@ -4,6 +4,7 @@ import type { Command } from "../base/command_line/command.ts";
 import { S, type Tree } from "../../9p/mod.ts";
 import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { machineSide } from "../copy/machine_side.ts";
+import { joinByCommas } from "../base/command_line/option_values.ts";
 import { Exit } from "../base/exit.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import {
@@ -47,9 +48,12 @@ interface Options extends ConnectOptions, ShareOptions {
 export function define(command: Command): void {
   withConnectOptions(command)
     .argument("<volume>", "a volume of this node, or a folder of this machine")
-    .option("--with <nodes>", "only with these nodes, such as beta,gamma (default: all)")
+    .option("--with <nodes>", "only with these nodes, such as beta,gamma, or with all", joinByCommas)
     .option("--read-only", "the others cannot change it")
+    .option("--no-read-only", "the others can change it again")
     .addOption(requireOption("only with nodes that attest at this level"))
+    .option("--no-require", "require no attestation any more")
+    .option("--with-history", "a guest in --with may read deleted and ignored files")
     .addOption(
       new Option("--owner <node>", "hand a shared volume over to this node").conflicts([
         "with",
@@ -71,6 +75,9 @@ export function define(command: Command): void {
 To keep a folder the same on several machines, run lux9 share DIR --sync here,
 and lux9 subscribe NAME --sync DIR on the others.
 
+A new share is for all nodes, unless --with names some. Sharing again changes
+only the terms that you name, and --with replaces the list of nodes.
+
 Without --sync, a folder (written with a slash) is copied into a new volume only
 once, and later changes in the folder are not shared.
 
@@ -83,6 +90,7 @@ Examples:
   lux9 share ~/Documents --sync
   lux9 share notes
   lux9 share notes --with beta,gamma --read-only
+  lux9 share notes --with all --no-read-only
   lux9 share notes --owner beta
   lux9 share ~/Documents --in-place
   lux9 share ~/code --local node_modules --local /target`)
@@ -122,7 +130,7 @@ async function handOver(tree: Tree, typed: string, owner: string): Promise<void>
   if (!holders.includes(owner)) note(`${owner} has no replica yet: run lux9 subscribe ${name} there`);
   else if (isReadOnly && sharer !== owner) {
     warn(
-      `If ${owner} syncs this volume with a folder, that folder is still receive-only. To send its changes, run there: lux9 folder add FOLDER /vol/${name}`,
+      `If ${owner} syncs this volume with a folder, that folder is still receive-only. To send its changes, run there: lux9 folder add FOLDER --no-receive-only`,
     );
   }
   if (isReadOnly && sharer !== owner && members.some((one) => one.name === sharer)) {
@@ -145,7 +153,8 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
     await checkName(tree, name, folder);
     await checkCopy(tree, name, folder, options);
   }
-  const terms = nodes !== undefined || readOnly || require ? { with: nodes, readOnly, require } : undefined;
+  const isNamed = [nodes, readOnly, require].some((term) => term !== undefined);
+  const terms = isNamed ? { with: nodes, readOnly, require } : undefined;
   const placement = await replaceFolder(tree, {
     home,
     folder,
@@ -155,19 +164,32 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
     usualName: volumeNameOf(folder),
   });
   // Mounting a folder again does not change who has the volume.
-  const due = terms ?? (await isShared(tree, placement.name) ? undefined : placement.terms);
-  if (due) await shareVolume(TERMINAL, tree, placement.name, due);
+  const due = await isShared(tree, placement.name) ? terms : withNamed(placement.terms, terms);
+  if (due) await shareVolume(TERMINAL, tree, placement.name, { ...due, withHistory: options.withHistory });
   else if (!await isShared(tree, placement.name)) {
     print(`It was unshared: lux9 share ${placement.name} shares it again, with all nodes`);
   }
   markShared(home, placement);
 }
 
+/** The terms that an interrupted command has saved, with those that are named now. */
+function withNamed(
+  saved: ShareOptions | undefined,
+  named: ShareOptions | undefined,
+): ShareOptions | undefined {
+  if (!saved || !named) return saved ?? named;
+  return {
+    with: named.with ?? saved.with,
+    readOnly: named.readOnly ?? saved.readOnly,
+    require: named.require ?? saved.require,
+  };
+}
+
 /** Checks that a folder fits into the new volume `name`. */
 async function checkCopy(tree: Tree, name: string, folder: string, options: Options): Promise<void> {
   const words = ["lux9", "share", folder, "--sync", "--thin"];
   for (const option of ["as", "with", "require"] as const) {
-    if (options[option] !== undefined) words.push(`--${option}`, options[option]);
+    if (options[option]) words.push(`--${option}`, options[option]);
   }
   if (options.readOnly) words.push("--read-only");
   await checkSpace(TERMINAL, tree, { volume: name, folder, direction: "once" }, {

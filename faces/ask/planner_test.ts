@@ -214,7 +214,7 @@ Deno.test("planRequest keeps the nodes and limits of a volume that is shared alr
     "share photos --with beta,gamma --read-only --require tpm",
   ]);
   assert.deepEqual((await plan("share ~/pics with gamma", {}))[0], "share ~/pics --sync --with beta,gamma");
-  assert.deepEqual(await plan("share photos with everyone", {}), ["share photos"]);
+  assert.deepEqual(await plan("share photos with everyone", {}), ["share photos --with all"]);
   assert.deepEqual(await plan("share photos read-only", {}), [
     "share photos --with beta --read-only",
     "It becomes read-only for the nodes that have it already.",

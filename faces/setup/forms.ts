@@ -56,8 +56,11 @@ export const SetupForm = z.discriminatedUnion("kind", [
   z.strictObject({
     kind: z.literal("share"),
     source: Source,
-    with: z.array(Name).min(1, "Choose at least one node").max(256).optional().describe("Default: all nodes"),
-    readOnly: flag,
+    with: z.array(Name).min(1, "Choose at least one node").max(256).optional().describe(
+      '["all"] for all nodes. Default: as before, or all nodes for a new share',
+    ),
+    readOnly: flag.describe("Default: as before"),
+    writable: flag.describe("The same as readOnly: false"),
     as: Name.optional(),
     thin: flag,
   }).openapi("ShareForm"),

@@ -41,7 +41,7 @@ export async function runCommand(
       return await volumes.setMode(name, { receiveOnly: line.at(1) === "on" });
     case "share":
       if (line.has("owner")) {
-        if (["with", "read-only", "require"].some((option) => line.has(option))) {
+        if (["with", "read-only", "require"].some((term) => line.setting(term) !== undefined)) {
           throw new NineError(
             "EINVAL",
             "owner= keeps the terms of the share: change those with another line",
@@ -49,7 +49,11 @@ export async function runCommand(
         }
         return volumes.handOver(name, line.option("owner")!);
       }
-      return await volumes.share(name, line.list("with"), line.has("read-only"), line.level);
+      return await volumes.share(name, {
+        with: line.setting("with") === false ? null : line.list("with"),
+        readOnly: line.setting("read-only"),
+        require: line.setting("require") === false ? null : line.level,
+      });
     case "unshare":
       return volumes.unshare(volumes.find(name).name);
     case "subscribe": {

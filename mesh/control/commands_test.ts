@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import type { RequestContext } from "../../9p/mod.ts";
-import { twoMembers } from "../runtime/testing/members.ts";
+import { joinedAt, twoMembers } from "../runtime/testing/members.ts";
 import type { RunningMesh } from "../runtime/mod.ts";
 import type { MeshVolumes } from "../replication/shares/mod.ts";
 import { runCommand } from "./commands.ts";
 import { ControlLine } from "./control_line.ts";
+import { openInvitations } from "./status.ts";
 
 Deno.test("runCommand: an invitation with a wrong option does not remove the member that it would replace", async () => {
   const [kept] = twoMembers();
@@ -17,4 +18,20 @@ Deno.test("runCommand: an invitation with a wrong option does not remove the mem
   assert.deepEqual(kept.members.map(({ name }) => name), ["alpha", "beta"]);
   await invite("1");
   assert.deepEqual(kept.members.map(({ name }) => name), ["alpha"]);
+});
+
+Deno.test("runCommand: a revocation cancels the open invitations, except the one that replaces the node", async () => {
+  const [kept] = twoMembers();
+  joinedAt(kept, "gamma");
+  const volumes = { countsOf: () => [] } as unknown as MeshVolumes;
+  const run = (line: string) =>
+    runCommand(new ControlLine(line), { kept } as RunningMesh, volumes, {} as RequestContext);
+  const invite = (byte: string, more = "") =>
+    run(`invite ${byte.repeat(32)} expires=4000000000 uses=1 ${more}`);
+  const open = () => openInvitations(kept.membership).map(({ key }) => key.slice(0, 2));
+  await invite("aa");
+  await invite("bb", "replaces=beta");
+  assert.deepEqual(open(), ["bb"]);
+  await run("revoke gamma");
+  assert.deepEqual(open(), []);
 });

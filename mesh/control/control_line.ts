@@ -24,7 +24,9 @@ export class ControlLine {
     for (const word of rest.slice(wanted + optional)) {
       const [name, ...value] = word.split("=");
       if (!options.has(name)) throw this.#wrong(`${JSON.stringify(word)} is not expected`);
-      this.#options.set(name, value.join("="));
+      const text = value.join("=");
+      if ((this.#options.get(name) ?? text) !== text) throw this.#wrong(`${name} is given more than once`);
+      this.#options.set(name, text);
     }
     if (this.#names.length < wanted) throw this.#wrong(`${this.#names.length} names, not ${wanted}`);
   }
@@ -68,12 +70,27 @@ export class ControlLine {
     return this.has("require") ? this.oneOf("require", ["self-reported", "tpm"] as const) : undefined;
   }
 
+  /** True for the word `name`, false for `no-NAME`, and undefined if the line leaves this term as it is. */
+  setting(name: string): boolean | undefined {
+    if (!this.has(`no-${name}`)) return this.has(name) || undefined;
+    if (this.has(name)) throw this.#wrong(`${name} contradicts no-${name}`);
+    return false;
+  }
+
+  /** The level that the line requires; `before` if it names none. */
+  levelAfter(before: AttestationLevel | undefined): AttestationLevel | undefined {
+    return this.setting("require") === undefined ? before : this.level;
+  }
+
   #wrong(why: string): NineError {
     return new NineError("EINVAL", `${why}: write ${this.#usage}`);
   }
 }
 
-/** The help of the matching commands explains these lines. */
+/**
+ * The help of the matching commands explains these lines. `allow` and `share` always keep the terms that they do not name.
+ * Commands say so with the word `keep`, because a node of 0.6.0 would drop those terms, and refuses that word.
+ */
 const USAGES = {
   init: "init MESH NODE RECOVERY-KEY",
   join: "join INVITATION NODE",
@@ -90,12 +107,14 @@ const USAGES = {
   leave: "leave",
   pause: "pause [VOLUME]",
   resume: "resume [VOLUME]",
-  allow: "allow NODE PATH [write] [compute] [require=self-reported|tpm]",
+  allow:
+    "allow NODE PATH [write] [no-write] [compute] [no-compute] [require=self-reported|tpm] [no-require] [keep]",
   inherit: "inherit NODE",
   deny: "deny NODE PATH",
-  grant: "grant NODE [net=RANGE,RANGE] [listen=RANGE,RANGE] [cpu] [dev=NAME,NAME] [write]",
+  grant: "grant NODE [net=RANGE,RANGE] [listen=RANGE,RANGE] [cpu] [dev=NAME,NAME] [write] [no-write] [keep]",
   withdraw: "withdraw NODE [net=RANGE,RANGE] [listen=RANGE,RANGE] [cpu] [dev=NAME,NAME]",
-  share: "share VOLUME [with=NODE,NODE] [read-only] [require=self-reported|tpm] [owner=NODE]",
+  share:
+    "share VOLUME [with=NODE,NODE] [no-with] [read-only] [no-read-only] [require=self-reported|tpm] [no-require] [owner=NODE] [keep]",
   unshare: "unshare VOLUME",
   subscribe:
     "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME] [receive-only] [names-first] [thin]",

@@ -1,6 +1,14 @@
 /** The lines of `/mesh/ctl` that admit, rename and remove members. */
 import { NineError } from "../../9p/mod.ts";
-import { lineOf, type Member, recoverySigner, renaming, type Role, type Signer } from "../membership/mod.ts";
+import {
+  type Key,
+  lineOf,
+  type Member,
+  recoverySigner,
+  renaming,
+  type Role,
+  type Signer,
+} from "../membership/mod.ts";
 import type { RunningMesh } from "../runtime/mod.ts";
 import type { MeshVolumes } from "../replication/shares/mod.ts";
 import type { ControlLine } from "./control_line.ts";
@@ -90,7 +98,10 @@ export function revoke(name: string, mesh: RunningMesh, volumes: MeshVolumes, re
   }
   const removal = { kind: "remove" as const, member: key, counts: volumes.countsOf(key) };
   if (recovery === undefined) {
-    if (!removed) return kept.write(removal);
+    if (!removed) {
+      kept.write(removal);
+      return cancelOpenInvitations(kept, key);
+    }
     const advice = removed.isReversible ? `. To make that final: lux9 mesh revoke ${name} --recovery` : "";
     throw new NineError(
       "ENOENT",
@@ -114,6 +125,14 @@ export function revoke(name: string, mesh: RunningMesh, volumes: MeshVolumes, re
     );
   }
   kept.write({ ...removal, last: kept.operations.removalToConfirm(key, kept.key) }, recovery);
+  cancelOpenInvitations(kept, key, recovery);
+}
+
+/** The removed node may have any invitation, and could join again by it. The one for its replacement was made without it. */
+function cancelOpenInvitations(kept: RunningMesh["kept"], removed: Key, recovery?: Signer): void {
+  for (const { id, predecessor } of openInvitations(kept.membership)) {
+    if (predecessor !== removed) kept.write({ kind: "cancel", invitation: id }, recovery);
+  }
 }
 
 function presentOrRemoved(name: string, { kept }: RunningMesh): Member {

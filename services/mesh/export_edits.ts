@@ -27,6 +27,17 @@ export function allowedIn(
   return rules.text();
 }
 
+/** The rights that several entries for one path give to a node, as one entry. It has the strictest of their requirements. */
+export function mergedRights(entries: readonly ExportRights[]): ExportRights {
+  return {
+    write: entries.some(({ write }) => write),
+    compute: entries.some(({ compute }) => compute),
+    require: (["tpm", "self-reported"] as const).find((level) =>
+      entries.some(({ require }) => require === level)
+    ),
+  };
+}
+
 /** The text without the rights that these names have at a path; undefined if they have none. */
 export function deniedIn(text: string, names: string | readonly string[], path: string): string | undefined {
   const rules = new EditedList(text, "export");

@@ -23,6 +23,7 @@ export async function runGrantLine(
   line: ControlLine,
   configuration: Configuration,
   written: readonly string[],
+  present: Allowance | undefined,
 ): Promise<void> {
   const node = line.at(0);
   const [net, listen, dev] = ["net", "listen", "dev"].map((kind) => line.list(kind));
@@ -34,8 +35,9 @@ export async function runGrantLine(
   }
   const wrong = [...net ?? [], ...listen ?? []].find((range) => !parseAddressRange(range));
   if (wrong !== undefined) throw new NineError("EINVAL", `${JSON.stringify(wrong)} ${ADDRESS_RANGE_PROBLEM}`);
-  const right = line.has("write") ? "write" as const : "read" as const;
-  const devices = Object.fromEntries(dev?.map((name) => [name, right]) ?? []);
+  const rightTo = (name: string): "read" | "write" =>
+    (line.setting("write") ?? present?.dev?.[name] === "write") ? "write" : "read";
+  const devices = Object.fromEntries(dev?.map((name) => [name, rightTo(name)]) ?? []);
   const words = kinds.map((kind) => `--${kind} ${line.option(kind)}`.trimEnd());
   await configuration.edit(
     `mesh ${isGrant ? "allow" : "deny"} ${node} ${words.join(" ")}`,

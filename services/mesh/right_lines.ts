@@ -5,7 +5,7 @@ import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 import type { AttestedMembers } from "./attest/mod.ts";
 import type { BoundNames } from "./bound_names.ts";
-import { allowedIn, deniedIn } from "./export_edits.ts";
+import { allowedIn, deniedIn, mergedRights } from "./export_edits.ts";
 import { runGrantLine } from "./grant_lines.ts";
 
 interface RightsHost {
@@ -22,7 +22,12 @@ export async function changeGrant(line: ControlLine, { context, boundNames }: Ri
   const names = boundNames.writtenNames(node);
   if (line.verb === "grant" || names.length === 0) boundNames.checkMayGrant(node);
   const written = names.filter((name) => Object.hasOwn(allow, name));
-  await runGrantLine(line, configuration, written.length > 0 ? written : names.slice(0, 1));
+  await runGrantLine(
+    line,
+    configuration,
+    written.length > 0 ? written : names.slice(0, 1),
+    allow[written.at(-1) ?? ""],
+  );
 }
 
 /** Runs a line `allow` or `deny`. */
@@ -43,15 +48,19 @@ export async function changeExport(
       `${JSON.stringify(path)} is no path of this node's tree: write it as /data`,
     );
   }
+  const present = context.config.export?.filter((one) =>
+    one.path === path && one.to.some((name) => written.includes(name))
+  );
+  const before = mergedRights(present ?? []);
   const outcome = await context.configuration.edit(
     `mesh ${line.verb} ${node} ${path}`,
     (text) =>
       line.verb === "deny"
         ? deniedIn(text, written, path)
         : allowedIn(deniedIn(text, written.slice(1), path) ?? text, node, path, {
-          write: line.has("write"),
-          compute: line.has("compute"),
-          require: line.level,
+          write: line.setting("write") ?? before.write,
+          compute: line.setting("compute") ?? before.compute,
+          require: line.levelAfter(before.require),
         }),
   );
   // So that the export is in force when the command returns, or `/mesh/status` says why not.

@@ -47,6 +47,7 @@ function commandsOf(form: SetupForm): string[][] {
         sync: isPath(source),
         with: form.with?.join(","),
         "read-only": readOnly,
+        "no-read-only": readOnly === false || form.writable,
         as,
         thin,
       });

@@ -11,7 +11,7 @@ import { foldersOf } from "../jobs/folders/folder_files.ts";
 import { setUpInNewVolume } from "../jobs/folders/set_up_folder.ts";
 import { createMesh, newRecoveryKey } from "../jobs/mesh/create_mesh.ts";
 import { joinByNode, otherNameText } from "../jobs/mesh/join_mesh.ts";
-import { shareSynced, shareVolume } from "../jobs/sharing/share.ts";
+import { shareSynced, shareVolume, termsText } from "../jobs/sharing/share.ts";
 import { subscribeOn } from "../jobs/sharing/subscribe.ts";
 import { backUp } from "../jobs/vaults/back_up.ts";
 import { bucketSettings } from "../jobs/vaults/bucket_settings.ts";
@@ -88,8 +88,16 @@ async function join(ui: WebFrontEnd, tree: Tree, { invitation, name }: Form<"joi
 
 async function share(ui: WebFrontEnd, tree: Tree, form: Form<"share">): Promise<void> {
   const { source } = form;
-  await confirmNewTerms(ui, tree, source);
-  const options = { ...form, with: form.with?.join(","), sync: true };
+  if (form.readOnly && form.writable) {
+    throw new Exit("usage", 'Choose "Read-only" or "No longer read-only", not both');
+  }
+  await confirmWiderTerms(ui, tree, form);
+  const options = {
+    ...form,
+    with: form.with?.join(","),
+    readOnly: form.writable ? false : form.readOnly,
+    sync: true,
+  };
   if (isPath(source)) return await shareSynced(ui, tree, realFolder(withUserFolder(source)), options);
   if (form.as || form.thin) {
     throw new Exit("usage", `--as and --thin are for a folder, and ${source} is a volume`);
@@ -97,18 +105,16 @@ async function share(ui: WebFrontEnd, tree: Tree, form: Form<"share">): Promise<
   await shareVolume(ui, tree, (await volumeOf(tree, source)).name, options);
 }
 
-/** The form starts at "all nodes", whatever limits a share has. */
-async function confirmNewTerms(ui: WebFrontEnd, tree: Tree, source: string): Promise<void> {
+/** The form may have been drawn before the share got its limits, and then starts at "all nodes". */
+async function confirmWiderTerms(ui: WebFrontEnd, tree: Tree, form: Form<"share">): Promise<void> {
+  const { source } = form;
   const folder = isPath(source) && realFolder(withUserFolder(source));
   const synced = (await foldersOf(tree)).find((one) => one.folder === folder);
   const before = (await meshStatusOf(tree)).volumes.find(({ here }) =>
     synced ? here?.at.includes(synced.path) : here?.name === source
   );
-  if (before === undefined) return;
-  const terms = [before.with?.join(", ") ?? "all nodes"];
-  if (before.isReadOnly) terms.push("read-only");
-  if (before.require) terms.push(`while they attest as ${before.require}`);
-  confirm(ui, `${source} is already shared with ${terms.join(", ")}. Replace that with your new choice?`);
+  if (before?.with === undefined || form.with?.join() !== "all") return;
+  confirm(ui, `${source} is already shared with ${termsText(before)}. Share it with all nodes instead?`);
 }
 
 async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promise<void> {

@@ -23,13 +23,12 @@ export class Churning implements AsyncDisposable {
   #guest: LabNode | undefined;
   #guests = 0;
 
-  private constructor(readonly lab: Lab, readonly random: Random, readonly invitation: string) {}
+  private constructor(readonly lab: Lab, readonly random: Random) {}
 
   static async start(random: Random): Promise<Churning> {
     const lab = await Lab.meshed([...LASTING, KILLED]);
     await lab.network.add(GUEST_HOST);
-    const invitation = await lab.node(LASTING[0]).run("invite", "--uses", "1000", "--expires", "24h");
-    return new Churning(lab, random, invitation.trim());
+    return new Churning(lab, random);
   }
 
   /** One thing that happens, from its beginning to its end. */
@@ -83,7 +82,8 @@ export class Churning implements AsyncDisposable {
 
   async #join(): Promise<void> {
     const guest = this.#guest = await this.lab.add(`guest${++this.#guests}`, { host: GUEST_HOST });
-    await guest.run("join", this.invitation, "--name", guest.name);
+    const invitation = await this.lab.node(LASTING[0]).run("invite");
+    await guest.run("join", invitation.trim(), "--name", guest.name);
     await this.lab.subscribe(guest);
     await this.#write(guest);
     this.#count("joins");

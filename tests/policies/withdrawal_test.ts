@@ -76,10 +76,10 @@ interopTest("a right is taken back on a full disk", missing, async (t) => {
     assert.match((await alpha.try("mesh", "deny", "beta", "/data/folder/")).err, /folder is removed/);
   });
 
-  await t.step("sharing again names the nodes and limits that it drops", async () => {
+  await t.step("sharing again names the nodes that it drops", async () => {
     const { err } = await alpha.try("share", "data", "--with", "alpha");
     await order("share data with=beta read-only");
-    assert.match(err, /no longer shared with beta.*no longer read-only/s);
+    assert.match(err, /no longer shared with beta/);
   });
 
   await t.step("a path, also of an open file; a wider entry is named", async () => {

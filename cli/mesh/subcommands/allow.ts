@@ -15,14 +15,15 @@ import { type ConnectAndJsonOptions, type ConnectOptions, withConnectOptions } f
 import type { AllowedNode } from "../../../services/mesh/mod.ts";
 import type { Explanation } from "../../../services/policies/mod.ts";
 import { DRY_RUN, would } from "../../base/command_line/dry_run.ts";
-import { deniedIn } from "../../../services/mesh/export_edits.ts";
+import { orderTerms } from "../../../services/jobs/mesh/order_terms.ts";
+import { deniedIn, mergedRights } from "../../../services/mesh/export_edits.ts";
 import { dataDirectoryPaths, ownerOnlyWarnings, uncheckedWarning } from "./owner_only_files.ts";
 
 interface Options extends ConnectOptions {
   inherit?: boolean;
   write?: boolean;
   compute?: boolean;
-  require?: AllowedNode["paths"][number]["require"];
+  require?: AllowedNode["paths"][number]["require"] | false;
   net?: string[];
   listen?: string[];
   cpu?: boolean;
@@ -34,8 +35,11 @@ export function defineAllow(command: Command): void {
     .argument("<node>", "a node of the mesh")
     .argument("[path]", "a path in the tree of this node")
     .option("--write", "it may change files there, or write to the device")
+    .option("--no-write", "it may no longer do that")
     .option("--compute", "it may run translators on them, by /x and recipes")
+    .option("--no-compute", "it may no longer run them")
     .addOption(requireOption("only while it attests at this level"))
+    .option("--no-require", "require no attestation any more")
     .option("--net <host:port>", "it may connect from this machine to there", collect)
     .option("--listen <host:port>", "it may listen there, for forward --reverse", collect)
     .option("--cpu", "it may run any program on this machine, confined")
@@ -55,6 +59,7 @@ export function defineAllow(command: Command): void {
 The other node finds the path at /n/NODE/PATH. It reads there whatever the
 owner of this node reads. No path includes the network, the processor or a
 device. What is allowed stands in lux9.yaml, under export and allow.
+Allowing a path or a device again changes only the rights that you name.
 For a folder that is not in the tree yet, use lux9 serve --allow.
 
 A host is a name, an address, a range like 10.0.0.0/24, or *. A port may be a
@@ -85,23 +90,29 @@ export async function allow(
     return await withMesh(options, (tree) => inherit(tree, node));
   }
   const path = withoutEndSlash(typed);
-  const { write, compute, require, net, listen, cpu, dev } = options;
+  const { net, listen, cpu, dev } = options;
   const grants = grantWords(path, options);
-  if (path === undefined && (compute || write && !dev)) {
-    throw new Exit("usage", compute ? "--compute needs a path" : "--write needs a path, or --dev");
+  if (path === undefined && (options.compute !== undefined || options.write !== undefined && !dev)) {
+    throw new Exit(
+      "usage",
+      options.compute !== undefined ? "--compute needs a path" : "--write needs a path, or --dev",
+    );
   }
-  if (path === undefined && require) throw new Exit("usage", "--require needs a path");
-  const rights = [
-    ...write ? ["write"] : [],
-    ...compute ? ["compute"] : [],
-    ...require ? [`require=${require}`] : [],
-  ];
+  if (path === undefined && options.require !== undefined) throw new Exit("usage", "--require needs a path");
+  const all: AllowedNode[] = JSON.parse(await withMesh(options, (tree) => readMesh(tree, "allowed.json")));
+  const present = all.find((one) => one.node === node);
+  const entries = present?.paths.filter((one) => one.path === path) ?? [];
+  const before = entries.length > 0 ? mergedRights(entries) : undefined;
+  const write = options.write ?? before?.write;
+  const compute = options.compute ?? before?.compute;
+  const require = (options.require ?? before?.require) || undefined;
   const words = path === undefined ? ["grant", node, ...grants] : ["allow", node, path];
   let reading: Explanation | undefined;
   let isMissing = false;
   let exposed: string[] = [];
   const unattested = await withMesh(options, async (tree) => {
-    await orderMesh(tree, [...words, ...rights]);
+    const named = { write: options.write, compute: options.compute, require: options.require };
+    await orderTerms(tree, words, named, path === undefined ? present && {} : before);
     if (path !== undefined) {
       // The entry is saved, so a node that cannot answer must not fail the command.
       const explain = { who: `node:${node}`, may: "read", path };
@@ -117,7 +128,9 @@ export async function allow(
     return require &&
       (await meshStatusOf(tree)).unattested?.find((one) => one.node === node && one.of === path);
   });
-  const devices = Object.fromEntries(dev?.map((name) => [name, write ? "write" : "read"] as const) ?? []);
+  const devices = Object.fromEntries(
+    dev?.map((name) => [name, (write ?? present?.dev?.[name] === "write") ? "write" : "read"] as const) ?? [],
+  );
   const paths = path === undefined
     ? []
     : [{ path, write: write === true, compute: compute === true, require }];

@@ -1,5 +1,6 @@
 import type { Command } from "../../base/command_line/command.ts";
-import { orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
+import { invitationsEndingWith, reportCancelled } from "../open_invitations.ts";
 import { withMesh } from "../with_mesh.ts";
 import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
@@ -25,6 +26,7 @@ Each node drops its connections on hearing of this. Copies of volumes on it
 cannot be deleted from here. Admins may do this. With the recovery key, every
 node can, and no stolen machine can undo that. The revocation of the founder
 is final only with that key, which can also confirm it later.
+Open invitations are cancelled, except one that replaces this node.
 
 Its changes that no other node has are lost. So if it is away, this node first
 reads its own vaults, for up to 30 s. After a large upload, or for a vault that
@@ -40,17 +42,20 @@ Examples:
 async function revoke(node: string, { recovery, ...options }: Options): Promise<void> {
   if (options.dryRun) {
     await checkAdmin(options, [node], recovery);
-    await withMesh(options, async (tree) => {
+    const ending = await withMesh(options, async (tree) => {
       await warnBeforeRevocation(tree, node);
       await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["revoke", node] });
+      return invitationsEndingWith(await meshStatusOf(tree), node);
     });
-    return would([`remove ${node} from the mesh`]);
+    return would([`remove ${node} from the mesh`, ...ending.map(({ id }) => `cancel the invitation ${id}`)]);
   }
   const words = await recoveryWords(recovery);
   await withMesh(options, async (tree) => {
     await warnBeforeRevocation(tree, node);
+    const ending = invitationsEndingWith(await meshStatusOf(tree), node);
     await withVaultWarnings(tree, ["revoke", node], () => orderMesh(tree, ["revoke", node, ...words]));
     print(`${visible(node)} is removed from the mesh`);
+    await reportCancelled(tree, ending);
     await warnAfterRevocation(tree, node);
   });
 }

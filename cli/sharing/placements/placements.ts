@@ -20,7 +20,7 @@ export interface Placement {
   /** The name in the mesh, where the folder was taken up by `lux9 subscribe`. */
   readonly subscribed?: string;
   /** How the volume is to be shared, until it is. A command that finishes the work must not share it more widely. */
-  readonly terms?: { readonly with?: string; readonly readOnly?: boolean; readonly require?: string };
+  readonly terms?: { readonly with?: string; readonly readOnly?: boolean; readonly require?: string | false };
 }
 
 const STAGES = ["copying", "copied", "placed"] as const;

@@ -65,7 +65,8 @@ export async function replaceFolder(tree: Tree, replacement: Replacement): Promi
     if (begun) writePlacement(home, { ...begun, stage: "copying" });
     const volume = await emptyVolume(tree, name, folder, begun);
     if (begun && begun.name !== name) removePlacement(home, begun);
-    const terms = replacement.terms ?? begun?.terms ?? {};
+    const named = Object.entries(replacement.terms ?? {}).filter(([, value]) => value !== undefined);
+    const terms = { ...begun?.terms, ...Object.fromEntries(named) };
     placement = { terms, name, volume, folder, inode: inodeOf(folder)!, stage: "copying" };
     writePlacement(home, placement);
     await keepLocal(tree, name, local);

@@ -111,7 +111,7 @@ const REVOKE = createRoute({
   operationId: "revokeMember",
   tags,
   summary: "Remove a node from the mesh",
-  description:
+  description: "The open invitations are cancelled, except one that replaces it. " +
     "Its changes that no other node has are lost. If it is away, this node first reads its own vaults. " +
     "A vault that cannot be read does not prevent the removal, and is named in /log/errors.",
   request: { params: z.object({ name: Word }) },

@@ -79,7 +79,7 @@ function named(
   return uses.length === 0 ? undefined : { words: uses.map((mention) => mention[kind]!), uses };
 }
 
-/** `lux9 share` replaces all terms, so a plan repeats those that the request does not change. */
+/** A plan repeats the terms that the request does not change, so that it shows who gets the volume. */
 function presentShare(situation: Situation): Share | undefined {
   const [name] = VOLUME_SLOTS.SHARED.fill(situation)?.words ?? [];
   return situation.around.shares.find(({ names }) => names.includes(name));
@@ -89,6 +89,7 @@ function recipients(situation: Situation): Filling | undefined {
   const nodes = named(situation, "node");
   const share = presentShare(situation);
   const isForAll = ["others", "mesh"].some((concept) => situation.features.has(concept));
+  if (!nodes && isForAll && share?.with) return { words: ["all"] };
   if (!nodes && (isForAll || !share?.with?.length)) return undefined;
   return {
     ...nodes,

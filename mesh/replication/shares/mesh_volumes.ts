@@ -27,7 +27,7 @@ import { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
 import { slowdown } from "../../../lib/time/slowdown.ts";
 import { findShare } from "../../../lib/text/mesh_names.ts";
-import { checkMaySubscribe, shareStatus } from "./share_terms.ts";
+import { changedTerms, checkMaySubscribe, shareStatus, type TermsChange } from "./share_terms.ts";
 
 const GATHER_MS_PER_MEMBER = 40;
 const GATHER_MS_MIN = 1000;
@@ -57,7 +57,12 @@ export class MeshVolumes implements MeshPart {
       this.#host.has(name) ? String((await this.#host.store(name)).index.meta("volume")) : undefined,
     subscribe: (volume, as) => this.subscribe({ volume, as }),
     report: (message) => console.error(`lux9: ${message}`),
-    share: (one) => this.share(one.volume, one.with, one.readOnly ?? false, one.require),
+    share: (one) =>
+      this.share(one.volume, {
+        with: one.with ?? null,
+        readOnly: one.readOnly ?? false,
+        require: one.require ?? null,
+      }),
   });
   readonly #options: MeshVolumesOptions;
   #gathering: ReturnType<typeof setTimeout> | undefined;
@@ -84,18 +89,18 @@ export class MeshVolumes implements MeshPart {
     this.#tellPolicies();
   }
 
-  /** Shares a volume of this node, or changes who may have it. */
-  async share(
-    name: string,
-    nodes: readonly string[] | undefined,
-    isReadOnly: boolean,
-    require?: AttestationLevel,
-  ): Promise<void> {
+  /** Shares a volume of this node, or changes the named terms of its share. */
+  async share(name: string, change: TermsChange): Promise<void> {
     const { kept } = this.#mesh;
     const store = await this.#host.store(name);
     const volume = String(store.index.meta("volume"));
-    const others = nodes?.map((node) => kept.named(node).key);
     const before = this.#volumesHere.find(([, own]) => own.name === name)?.[0];
+    const present = before === undefined ? undefined : kept.membership.volumes.get(before);
+    const { others, isReadOnly, require } = changedTerms(present, change, (node) => kept.named(node).key);
+    // Writing a list again would end the open invitations of guests.
+    if (
+      present && change.with === undefined && isReadOnly === present.isReadOnly && require === present.require
+    ) return;
     const guest = kept.members.find(({ key, only }) =>
       only && only.share !== before && others?.includes(key)
     );
@@ -348,7 +353,7 @@ export class MeshVolumes implements MeshPart {
     this.#isClosed = true;
     this.#heads[Symbol.dispose]();
     this.declared.set([]);
-    this.shares.set([], "change");
+    this.shares.close();
     for (const id of [...this.#open.keys(), ...this.#pending.keys()]) {
       if (this.#accessTo(id) === undefined) this.#detach(id);
       else this.#close(id);

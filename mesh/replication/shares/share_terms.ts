@@ -1,8 +1,35 @@
 /** The terms of a share as this node sees them. They follow from the membership alone, whether or not a replica is here. */
 import { NineError } from "../../../9p/mod.ts";
-import { accessTo, type Key, type Member, type Membership, type SharedVolume } from "../../membership/mod.ts";
+import {
+  accessTo,
+  type AttestationLevel,
+  type Key,
+  type Member,
+  type Membership,
+  type SharedVolume,
+} from "../../membership/mod.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import type { VolumeStatus } from "./status.ts";
+
+/** The terms that a command names. Undefined keeps a term, and null lifts it. */
+export interface TermsChange {
+  readonly with?: readonly string[] | null;
+  readonly readOnly?: boolean;
+  readonly require?: AttestationLevel | null;
+}
+
+/** The terms after a change. A kept list stays one of keys, so that it still has a removed node whose replacement is to come. */
+export function changedTerms(
+  present: SharedVolume | undefined,
+  change: TermsChange,
+  keyOf: (node: string) => Key,
+): { others?: Key[]; isReadOnly: boolean; require?: AttestationLevel } {
+  return {
+    others: change.with === undefined ? present?.with?.values().toArray() : change.with?.map(keyOf),
+    isReadOnly: change.readOnly ?? present?.isReadOnly ?? false,
+    require: change.require === undefined ? present?.require : change.require ?? undefined,
+  };
+}
 
 /** Throws EACCES, with the remedy, unless this node may have a replica. */
 export function checkMaySubscribe(membership: Membership, self: Member, shared: SharedVolume): void {

@@ -3,7 +3,9 @@ import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { Exit, statIfThere } from "../../../os/mod.ts";
 import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
-import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { orderTerms } from "../mesh/order_terms.ts";
+import { confirmHistory } from "./confirm_history.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import type { MeshStatus } from "../../mesh/mod.ts";
@@ -14,11 +16,17 @@ import { checkFolder } from "../folders/folder_space.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { createVolumeFor } from "../folders/privacy.ts";
 
+type VolumeStatus = MeshStatus["volumes"][number];
+
+const ALL = "all";
+
 export interface ShareOptions {
-  /** Names of nodes, separated by commas. */
+  /** Names of nodes, separated by commas, or `all`. A share keeps each of these three terms that is undefined. */
   with?: string;
   readOnly?: boolean;
-  require?: string;
+  require?: string | false;
+  /** A guest may get deleted and ignored files. */
+  withHistory?: boolean;
   as?: string;
   sync?: boolean;
   sendOnly?: boolean;
@@ -59,6 +67,7 @@ export async function shareSynced(
     }
     await checkName(tree, name, folder, "--sync");
   }
+  if (own) await confirmNewGuests(ui, tree, name, options);
   const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
   const thin = await checkFolder(ui, tree, { folder, path, direction, thin: options.thin }, { volume: name });
   if (!left) await createVolumeFor(tree, name, folder);
@@ -66,7 +75,8 @@ export async function shareSynced(
   await syncFolder(ui, tree, { folder, path, direction, thin }, {
     meanwhile() {
       isAdded = true;
-      return shareVolume(ui, tree, name, options);
+      // The question about history has come before the first change.
+      return shareVolume(ui, tree, name, { ...options, withHistory: true });
     },
   }).catch(async (thrown) => {
     if (!left && !isAdded) await removeNewVolume(tree, name);
@@ -84,7 +94,17 @@ export async function checkTerms(tree: Tree, { with: nodes }: ShareOptions): Pro
       `This node is a ${role} and cannot share: lux9 mesh role on an admin changes that`,
     );
   }
-  for (const node of nodes?.split(",") ?? []) findMember(members, node);
+  for (const node of listOf(nodes, members) || []) findMember(members, node);
+}
+
+/** The nodes that `--with` names. False for all nodes. */
+function listOf(typed: string | undefined, members: MeshStatus["members"]): string[] | false | undefined {
+  if (typed !== ALL) return typed?.split(",");
+  if (!members.some(({ name }) => name === ALL)) return false;
+  throw new Exit(
+    "usage",
+    "--with all is ambiguous, as a node is called all: write --with all,all for that node, or give it another name with lux9 mesh rename",
+  );
 }
 
 /** A second volume of the same name would never exchange with the first. */
@@ -106,22 +126,39 @@ export async function shareVolume(
   ui: FrontEnd,
   tree: Tree,
   name: string,
-  { with: nodes, readOnly, require, sync }: ShareOptions,
+  options: ShareOptions,
 ): Promise<void> {
-  const terms = [...nodes === undefined ? [] : [`with=${nodes}`], ...readOnly ? ["read-only"] : []];
-  const words = ["share", name, ...terms, ...require ? [`require=${require}`] : []];
-  const before = (await meshStatusOf(tree)).volumes.find(({ here }) => here?.name === name);
-  if (before && (nodes !== undefined || require)) await announceLosses(ui, tree, { kind: "mesh", words });
-  await orderMesh(tree, words);
-  const whom = (nodes === undefined ? "all nodes of the mesh" : nodes.split(",").join(", ")) +
-    (require ? `, while they attest as ${require}` : "");
-  const { volumes } = await meshStatusOf(tree);
-  const known = volumes.find(({ here }) => here?.name === name)?.name ?? name;
+  const { readOnly, require, sync } = options;
+  const earlier = await meshStatusOf(tree);
+  const nodes = listOf(options.with, earlier.members);
+  const before = earlier.volumes.find(({ here }) => here?.name === name);
+  await confirmNewGuests(ui, tree, name, options);
+  const limits = [...nodes ? [`with=${nodes.join()}`] : [], ...require ? [`require=${require}`] : []];
+  if (before && limits.length > 0) {
+    await announceLosses(ui, tree, { kind: "mesh", words: ["share", name, ...limits] });
+  }
+  await orderTerms(
+    tree,
+    ["share", name],
+    { with: nodes && nodes.join(), "read-only": readOnly, require },
+    before && { with: before.with?.join(), "read-only": before.isReadOnly, require: before.require },
+  );
+  const { volumes, invitations } = await meshStatusOf(tree);
+  const after = volumes.find(({ here }) => here?.name === name);
+  const known = after?.name ?? name;
   const how = ui.hasForms
     ? `open Set up in the other node's web UI, and choose "Accept a shared folder"`
     : `lux9 subscribe ${shellWord(known)}${sync ? " --sync FOLDER" : ""}`;
-  ui.print(`The volume ${visible(name)} is shared with ${visible(whom)}. To get it there: ${how}`);
-  if (before) noteDroppedTerms(ui, before, { with: nodes, readOnly, require });
+  ui.print(
+    `The volume ${visible(name)} is shared with ${visible(termsText(after ?? {}))}. To get it there: ${how}`,
+  );
+  if (before && nodes) noteDroppedNodes(ui, before, nodes);
+  for (const { id, only } of earlier.invitations ?? []) {
+    if (only !== known || invitations?.some((one) => one.id === id)) continue;
+    ui.note(
+      `The guest's invitation ${id} has ended with the earlier terms: lux9 invite --only makes a new one`,
+    );
+  }
   const other = volumes.find((one) => one.name === name && one.name !== known);
   if (other === undefined) return;
   ui.warn(
@@ -130,18 +167,36 @@ export async function shareVolume(
   );
 }
 
-function noteDroppedTerms(ui: FrontEnd, before: MeshStatus["volumes"][number], options: ShareOptions): void {
-  const nodes = options.with?.split(",");
+/** As "beta, gamma (read-only)". */
+export function termsText({ with: nodes, isReadOnly, require }: Partial<VolumeStatus>): string {
+  const whom = nodes === undefined ? "all nodes of the mesh" : nodes.join(", ") || "no other node";
+  return whom + (isReadOnly ? " (read-only)" : "") + (require ? `, while they attest as ${require}` : "");
+}
+
+/** A guest shows its volume only while it has access to it. */
+async function confirmNewGuests(
+  ui: FrontEnd,
+  tree: Tree,
+  name: string,
+  options: ShareOptions,
+): Promise<void> {
+  if (options.withHistory || options.with === undefined) return;
+  const named = options.with.split(",");
+  const { members } = await meshStatusOf(tree);
+  if (!members.some((one) => one.role === "guest" && one.only === undefined && named.includes(one.name))) {
+    return;
+  }
+  await confirmHistory(ui, tree, name);
+}
+
+function noteDroppedNodes(ui: FrontEnd, before: VolumeStatus, nodes: readonly string[]): void {
   const dropped = (before.with ?? before.holders).filter((node) =>
-    node !== before.sharer && nodes && !nodes.includes(node)
+    node !== before.sharer && !nodes.includes(node)
   );
-  const note = (text: string, flagHint: string) => ui.note(ui.hasForms ? text : `${text}: ${flagHint}`);
-  if (dropped.length > 0) {
-    note(`It is no longer shared with ${visible(dropped.join(", "))}`, "--with replaces the list");
-  }
-  if (before.with && !nodes) note("It is no longer limited to some nodes", "--with keeps that");
-  if (before.isReadOnly && !options.readOnly) note("It is no longer read-only", "--read-only keeps that");
-  if (before.require && !options.require) {
-    note("It no longer requires attestation", `--require ${before.require} keeps that`);
-  }
+  if (dropped.length === 0) return;
+  ui.note(
+    `It is no longer shared with ${visible(dropped.join(", "))}${
+      ui.hasForms ? "" : ": --with replaces the list"
+    }`,
+  );
 }

@@ -37,7 +37,7 @@ Deno.test("init and up --join do not bring a removed node back by its old invita
   const line = await invite();
   await joinAtStart(tree, beta.home, line, "beta");
   const revoked = await lux9("mesh", "revoke", "beta", "--home", alpha.home);
-  assert.match(revoked.err, /An invitation as member has 4 uses left until/);
+  assert.match(revoked.err, /Cancelled the invitation \w+ \(member, from alpha, 4 uses left\)/);
   await until("beta knows of its removal", isRemoved, 30_000);
 
   await joinAtStart(tree, beta.home, line, "beta");

@@ -10,6 +10,8 @@ export interface Mesh {
     readonly sharer: string;
     readonly access?: string;
     readonly here?: object;
+    readonly with?: readonly string[];
+    readonly isReadOnly?: boolean;
   }[];
 }
 
@@ -114,10 +116,12 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
       const others = mesh!.members.filter(({ way, role }) =>
         way !== "self" && role !== "relay" && role !== "vault"
       );
+      const shares = mesh!.volumes.filter(({ here }) => here);
       return [
         source("Folder to share", subject),
         oneOf("Share it with", {
-          "All nodes, also future ones": undefined,
+          ...shares.some((one) => one.with) && { "The same nodes as before, or all if it is new": undefined },
+          "All nodes, also future ones": h("input", { type: "checkbox", name: "with", value: "all", checked: true, hidden: true }),
           ...others.length > 0 &&
             {
               "Only some nodes": div(
@@ -127,6 +131,8 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
             },
         }),
         checkbox("readOnly", "Read-only", "The other nodes cannot change it."),
+        shares.some((one) => one.isReadOnly) &&
+        checkbox("writable", "No longer read-only", "Without this, a read-only share stays read-only."),
         moreOptions(volumeName(), thin()),
       ];
     },

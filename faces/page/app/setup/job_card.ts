@@ -66,7 +66,7 @@ export function jobCard(first: Job, { backLabel, refresh, onDismissed }: Owner):
     if (job.key) return keySheet(job, (keyEnd) => answer({ keyEnd }), dismiss("Cancel"));
     if (job.question) {
       return [
-        h("strong", {}, job.question),
+        job.question.split("\n").map((line, i, all) => h(i === all.length - 1 ? "strong" : "p", {}, line)),
         div(
           "row end",
           dismiss("Cancel"),

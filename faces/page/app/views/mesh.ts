@@ -48,6 +48,7 @@ interface Mesh {
   readonly role: string;
   readonly state: string;
   readonly forward?: number;
+  readonly invitations?: readonly { readonly id: string; readonly role: string; readonly by: string }[];
   readonly members: Member[];
   readonly volumes: Volume[];
 }
@@ -192,6 +193,7 @@ async function revoke(name: string): Promise<boolean> {
     .catch(() => ({
       warnings: ["It could not be checked whether this node has the only copy of any files."],
     }));
+  const invitations = (await get<Mesh>("mesh").catch(() => undefined))?.invitations ?? [];
   return dialog(
     `Revoke ${visible(name)}?`,
     [
@@ -201,6 +203,9 @@ async function revoke(name: string): Promise<boolean> {
         {},
         "Each node drops its connections on hearing of this. The files that it already has stay on it. " +
           "Its changes that no other node has are lost: if it used a vault, run lux9 vault sync first.",
+      ),
+      ...invitations.map(({ id, role, by }) =>
+        h("p", {}, visible(`This also cancels the open invitation ${id} (${role}, from ${by}).`))
       ),
     ],
     {
