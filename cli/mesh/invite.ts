@@ -25,7 +25,7 @@ import { findShare } from "../../lib/text/mesh_names.ts";
 import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
-  role: "admin" | "member" | "reader" | "relay" | "vault";
+  role?: "admin" | "member" | "reader" | "relay" | "vault";
   expires: number;
   uses: number;
   replace?: string;
@@ -42,9 +42,8 @@ const TERMS = ["role", "expires", "uses", "replace", "only"];
 export function define(command: Command): void {
   withConnectOptions(command)
     .addOption(
-      new Option("--role <role>", "what the new node may do")
-        .choices(["admin", "member", "reader", "relay", "vault"])
-        .default("member"),
+      new Option("--role <role>", "what the new node may do (default: member)")
+        .choices(["admin", "member", "reader", "relay", "vault"]),
     )
     .option(
       "--expires <time>",
@@ -67,6 +66,7 @@ shares volumes; a reader only reads; a relay connects others and gets no files.
 A vault is a relay that also stores volumes, encrypted: see lux9 help vault.
 
 A member or reader can subscribe to every volume that is shared without --with.
+With --replace, the new node keeps a role that is lower than member.
 For another person, use --only; with --role reader, that guest cannot write.
 A guest gets the volume's history. If that has deleted or ignored files, they
 are listed, and a terminal asks first. A script needs --with-history.
@@ -83,7 +83,7 @@ Examples:
 }
 
 async function invite(
-  { role, expires, uses, replace, only, withHistory, list, cancel, json, ...options }: Options,
+  { role: named, expires, uses, replace, only, withHistory, list, cancel, json, ...options }: Options,
 ): Promise<void> {
   if (withHistory && only === undefined) {
     throw new Exit("usage", "--with-history is for a guest: add --only VOLUME");
@@ -101,8 +101,13 @@ async function invite(
     return would([`remove ${replace} from the mesh, and invite a node to take its name`], json);
   }
   const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);
+  let role: string = named ?? "member";
   const line = await withMesh(options, async (tree) => {
     const inviter = await meshStatusOf(tree);
+    const former = [...inviter.members, ...inviter.removed ?? []].find(({ name }) => name === replace);
+    const keepsRole = named === undefined && former !== undefined &&
+      !["admin", "member"].includes(former.role);
+    if (keepsRole) role = former.role;
     if (only !== undefined && !withHistory) {
       await confirmHistory(TERMINAL, tree, findShare(inviter.volumes, only).here?.name);
     }
@@ -110,7 +115,8 @@ async function invite(
     const line = await withVaultWarnings(
       tree,
       replace === undefined ? undefined : ["revoke", replace],
-      () => createInvitation(tree, inviter, { role, until, uses, replace, only }),
+      () =>
+        createInvitation(tree, inviter, { role: keepsRole ? undefined : role, until, uses, replace, only }),
     );
     if (replace !== undefined) {
       const isRevoked = inviter.members.some(({ name }) => name === replace);

@@ -35,3 +35,16 @@ Deno.test("runCommand: a revocation cancels the open invitations, except the one
   await run("revoke gamma");
   assert.deepEqual(open(), []);
 });
+
+Deno.test("runCommand: the replacement of a reader is a reader, unless the line names a role", async () => {
+  const [kept] = twoMembers();
+  joinedAt(kept, "gamma", "reader");
+  const volumes = { countsOf: () => [] } as unknown as MeshVolumes;
+  for (const [byte, word] of [["aa", ""], ["bb", "role=member"]]) {
+    const line = new ControlLine(
+      `invite ${byte.repeat(32)} expires=4000000000 uses=1 replaces=gamma ${word}`,
+    );
+    await runCommand(line, { kept } as RunningMesh, volumes, {} as RequestContext);
+  }
+  assert.deepEqual(openInvitations(kept.membership).map(({ role }) => role), ["reader", "member"]);
+});

@@ -88,13 +88,14 @@ export class ControlLine {
 }
 
 /**
- * The help of the matching commands explains these lines. `allow` and `share` always keep the terms that they do not name.
- * Commands say so with the word `keep`, because a node of 0.6.0 would drop those terms, and refuses that word.
+ * The help of the matching commands explains these lines. A line with the word `keep` does the same as one without: it keeps the
+ * terms that it does not name. Commands add the word because a node of 0.6.0, which would drop those terms, refuses it.
  */
 const USAGES = {
   init: "init MESH NODE RECOVERY-KEY",
   join: "join INVITATION NODE",
-  invite: "invite KEY [role=ROLE] [expires=SECONDS-SINCE-1970] [uses=COUNT] [replaces=NODE] [only=VOLUME]",
+  invite:
+    "invite KEY [role=ROLE] [expires=SECONDS-SINCE-1970] [uses=COUNT] [replaces=NODE] [only=VOLUME] [keep]",
   cancel: "cancel INVITATION-ID",
   addresses: "addresses NODE [at=ADDRESS,ADDRESS]",
   rename: "rename NODE NEW-NAME",

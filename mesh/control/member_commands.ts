@@ -42,7 +42,9 @@ export function changeRole(line: ControlLine, { kept }: RunningMesh): void {
 /** A member that is to be replaced is removed at once: its machine is lost, or its key cannot be trusted. */
 export function invite(line: ControlLine, mesh: RunningMesh, volumes: MeshVolumes): void {
   // Read first, so that a line with a wrong option removes nobody.
-  const role = line.oneOf("role", ROLES);
+  const replaces = line.option("replaces");
+  const isInherited = replaces !== undefined && !line.has("role");
+  const role = isInherited ? inheritedRole(presentOrRemoved(replaces, mesh)) : line.oneOf("role", ROLES);
   const invitation = {
     kind: "invite" as const,
     key: line.at(0),
@@ -50,7 +52,6 @@ export function invite(line: ControlLine, mesh: RunningMesh, volumes: MeshVolume
     expires: line.number("expires"),
     uses: line.number("uses"),
   };
-  const replaces = line.option("replaces");
   if (replaces === undefined) return mesh.kept.write(invitation);
   const former = presentOrRemoved(replaces, mesh);
   const successor = lineOf(mesh.kept.membership.successors, former.key).at(-1)!;
@@ -68,6 +69,13 @@ export function invite(line: ControlLine, mesh: RunningMesh, volumes: MeshVolume
   if (refusal !== undefined) throw new NineError("EINVAL", refusal);
   if (!former.removed) revoke(replaces, mesh, volumes);
   mesh.kept.write({ ...invitation, replaces, predecessor: former.key });
+}
+
+/** A replacement keeps the limits of the former node's role. Only a named role makes an admin. */
+function inheritedRole({ role, only, isVault }: Member): GivenRole {
+  if (only) return only.mayWrite ? "member" : "reader";
+  if (isVault) return "vault";
+  return role === "admin" ? "member" : role;
 }
 
 export function cancel(id: string, { kept, versions }: RunningMesh): void {

@@ -375,7 +375,8 @@ export class NodeFolders {
   async command(line: string, call: RequestContext): Promise<void> {
     const [verb, folder, ...rest] = splitWords(line);
     if (verb === "add" && rest.length >= 1 && rest.length <= 3 && MODES.includes(rest[2])) {
-      return await this.#add(folder, rest[0], rest[1], rest[2]);
+      const direction = rest.at(1) ?? this.#entries().find((entry) => entry.folder === folder)?.direction;
+      return await this.#add(folder, rest[0], direction, rest[2]);
     }
     if (verb === "check-thin" && rest.length === 1) {
       return await this.#checkThin(rest[0], { endsLimit: true });

@@ -19,7 +19,8 @@ export interface Inviter {
 }
 
 interface Terms {
-  readonly role: string;
+  /** Undefined keeps the role of the node that is replaced. */
+  readonly role: string | undefined;
   /** Seconds since 1970. */
   readonly until: number;
   readonly uses: number;
@@ -42,7 +43,7 @@ export async function createInvitation(
     throw new NineError("EBUSY", `No node can connect to this one${why}`);
   }
   const secret = crypto.getRandomValues(new Uint8Array(SECRET_BYTES));
-  const terms = [`role=${role}`, `expires=${until}`, `uses=${uses}`];
+  const terms = [role === undefined ? "keep" : `role=${role}`, `expires=${until}`, `uses=${uses}`];
   if (replace !== undefined) terms.push(`replaces=${replace}`);
   if (only !== undefined) terms.push(`only=${only}`);
   await order(tree, ["mesh", "invite", invitationSigner(secret).key, ...terms], "/ctl");

@@ -17,7 +17,7 @@ export async function confirmHistory(ui: FrontEnd, tree: Tree, volume: string | 
     ...ignored.map((path) => `  ignored, but still in the volume: ${path}`),
     ...hasMore ? ["  and more"] : [],
     ...unknown.map((reason) => `  unknown: ${reason}`),
-    "To remove a file for good, run lux9 volume purge PATH --yes on every node that has the volume." +
+    "To remove a file for good, run lux9 volume purge PATH --yes on every node that has the volume, and remove the snapshots that it names." +
     (ignored.length > 0
       ? " An ignored file needs lux9 rm -r PATH first, so copy it if only the volume has it."
       : ""),
