@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { joinAtStart } from "../../../cli/mesh/joining.ts";
 import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { order } from "../../../faces/client/control/mod.ts";
+import { createInvitation } from "../../../faces/client/invitation/mod.ts";
 import { treeOf } from "../../agreed/local_node.ts";
 import { until } from "../../support/slowness.ts";
 import { lux9, ok } from "../../support/lux9_command.ts";
@@ -16,14 +17,15 @@ Deno.test("a node joins again at the moment when its status says that it was rem
   const state = async () =>
     JSON.parse(new TextDecoder().decode(await tree.readFile("/mesh/status.json"))).state;
   await ok("mesh", "init", "lab", "--name", "alpha", "--home", alpha.home);
-  const line = (await ok("invite", "--uses", "2", "--home", alpha.home)).trim();
-  const join = (name: string) => order(tree, ["mesh", "join", line, name], "/ctl");
-  await join("beta");
+  const join = (line: string) => order(tree, ["mesh", "join", line.trim(), "beta"], "/ctl");
+  await join(await ok("invite", "--home", alpha.home));
 
-  const revoked = ok("mesh", "revoke", "beta", "--home", alpha.home);
+  // Only a replacement's invitation outlasts the removal. A command would take too long to end.
+  await using admin = await treeOf(alpha.home);
+  const terms = { role: "member", until: 4_000_000_000, uses: 1, replace: "beta" };
+  const line = await createInvitation(admin, await meshStatusOf(admin), terms);
   await until("beta knows of its removal", async () => await state() === "removed", 30_000);
-  await join("gamma");
-  await revoked;
+  await join(line);
   assert.notEqual(await state(), "removed");
 });
 
