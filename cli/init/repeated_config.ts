@@ -40,7 +40,7 @@ export async function repeatedConfig(files: HomeFiles, next: string): Promise<Re
   const { text, kept } = keepAdditions(texts, narrowed, SERVICE_KEYS);
   const notes = [
     ...isLastKnown ? [] : [
-      `The node's ${DECLARED} is damaged, so any right that was withdrawn on the node is given again: check its lux9.yaml`,
+      `The node's ${DECLARED} is damaged, so any right that was withdrawn on the node is given again, and those that the configuration has dropped stay: check its lux9.yaml`,
     ],
     ...withheld.map((entry) =>
       `${entry} was later withdrawn or restricted on the node, and stays so: edit that entry, or run lux9 apply FILE there`

@@ -23,15 +23,19 @@ const KEPT_KEYS = [
   "retention",
   "copies",
   "servers",
+  "devices",
 ];
+
+/** The keys in which commands give rights. */
+const GRANT_KEYS = ["export", "allow", "translatorsFrom", "withoutLandlock"];
 
 /** The parts of one key: as declared last, as the node has them, and as declared now. */
 type Versions = Record<keyof Declarations, Parts>;
 
 /**
- * A three-way merge that keeps the folders, servers and retention that were set on the node. Returns `narrowed`, which is `next`
+ * A three-way merge that keeps the folders, servers, retention and rights that were set on the node. Returns `narrowed`, which is `next`
  * after `keepWithdrawals`, with those entries, and names them in `kept`. An entry that `next` has edited counts as declared.
- * Rights that were given on the node end, except those of a server that was added there. Throws EINVAL if the two sides conflict.
+ * A right for a server or device ends when the declaration drops that. Throws EINVAL if the two sides conflict.
  */
 export function keepAdditions(
   texts: Declarations,
@@ -60,13 +64,17 @@ export function keepAdditions(
   }
 
   for (const key of KEPT_KEYS) keep(key, (name, versions) => keptPart(key, name, versions));
-  const servers = versionsOf("servers");
-  const isOwnServer = (name: string) => kept.includes(`servers: ${name}`) && !servers.next.has(name);
-  keep("withoutLandlock", (name, { own }) => isOwnServer(name) ? own.get(name) : undefined);
-  keep(
-    "allow",
-    (name, { own }) => isOwnServer(/^srv:(\S+)/.exec(name)?.[1] ?? "") ? own.get(name) : undefined,
-  );
+  const merged = settingsIn(text);
+  const isDropped = (key: string, name = "") =>
+    partsOf(key, own[key]).has(name) && !partsOf(key, merged[key]).has(name);
+  const isOrphan = (key: string, name: string) =>
+    key === "withoutLandlock" && isDropped("servers", name) ||
+    key === "allow" &&
+      (isDropped("servers", /^srv:(\S+)/.exec(name)?.[1]) ||
+        isDropped("devices", / dev (\S+)$/.exec(name)?.[1]));
+  for (const key of GRANT_KEYS) {
+    keep(key, (name, versions) => isOrphan(key, name) ? undefined : keptPart(key, name, versions));
+  }
   if (kept.length === 0) return { text, kept };
   try {
     parseConfig(text, "lux9.yaml", keys);
@@ -86,15 +94,8 @@ function keptPart(key: string, name: string, versions: Versions): unknown {
   const [last, own, next] = [versions.last, versions.own, versions.next].map((parts) => parts.get(name));
   if (isDeepStrictEqual(own, last)) return undefined;
   if (key === "volumes") return keptRetention(name, ...[last, own, next].map((part) => entryOf(part)));
-  if (!isDeepStrictEqual(next, last) || isDisplaced(entryOf(own), versions)) return undefined;
-  if (key === "links") {
-    // `trusted` lets synced code run, which is a right.
-    const { trusted, ...link } = entryOf(own)!;
-    return trusted && !entryOf(next)?.trusted ? [link] : own;
-  }
-  const rightsOf = (part: unknown) => [entryOf(part)?.grants, entryOf(part)?.openTo];
-  const hasOtherRights = key === "servers" && next && !isDeepStrictEqual(rightsOf(own), rightsOf(next));
-  return hasOtherRights ? undefined : own;
+  if (!isDeepStrictEqual(next, last)) return undefined;
+  return !GRANT_KEYS.includes(key) && isDisplaced(entryOf(own), versions) ? undefined : own;
 }
 
 /** Merges a volume's bounds one by one, so that an edit of one bound does not undo the node's others. */

@@ -6,7 +6,7 @@ import { keepWithdrawals } from "./kept_withdrawals.ts";
 import { KEYS } from "./schema/config.ts";
 
 const list = z.array(z.unknown()).optional();
-const ALL_KEYS = { ...KEYS, folders: list, links: list, withoutLandlock: list };
+const ALL_KEYS = { ...KEYS, folders: list, links: list, withoutLandlock: list, translatorsFrom: list };
 
 function merge(...settings: [last: object, own: object, next: object]) {
   const [last, own, next] = settings.map((one) => stringify(one));
@@ -34,12 +34,12 @@ Deno.test("keepAdditions: a repeated declaration leaves the file as it is, and n
     "mounts: /srv/music at /music",
     "volumes: notes",
     "servers: docs",
-    "withoutLandlock: docs",
     "allow: srv:docs cpu",
+    "withoutLandlock: docs",
   ]);
 });
 
-Deno.test("keepAdditions: other rights that were given on the node end", () => {
+Deno.test("keepAdditions: rights that commands gave on the node stay, and a listener does not", () => {
   const link = { file: "~/.bashrc", path: "/vol/dot/bashrc" };
   const own = {
     ...added,
@@ -50,7 +50,18 @@ Deno.test("keepAdditions: other rights that were given on the node end", () => {
     withoutLandlock: ["docs", "kv"],
     links: [{ ...link, trusted: true }],
   };
-  assert.deepEqual(merge(declared, own, declared).result, { ...added, links: [link] });
+  const { listen: _, ...rights } = own;
+  assert.deepEqual(merge(declared, own, declared).result, rights);
+  const { allow, withoutLandlock } = merge(declared, own, {}).result;
+  assert.deepEqual([Object.keys(allow), withoutLandlock], [["srv:docs", "beta"], ["docs"]]);
+});
+
+Deno.test("keepAdditions: a right that the declaration drops ends, beside one that was given on the node", () => {
+  const to = (...nodes: string[]) => ({
+    export: nodes.map((node) => ({ path: "/data", to: [node] })),
+    translatorsFrom: nodes,
+  });
+  assert.deepEqual(merge(to("old"), to("old", "own"), to("new")).result, to("new", "own"));
 });
 
 Deno.test("keepAdditions: entries that the declaration drops or edits follow it", () => {
