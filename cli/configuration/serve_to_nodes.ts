@@ -1,4 +1,5 @@
 /** `lux9 serve --allow`: serves a folder, and exports it to other nodes of the mesh. */
+import { refuseReader } from "../../mesh/membership/mod.ts";
 import type { Answer } from "../../services/configuration/requests.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import type { ConnectOptions } from "../base/connect.ts";
@@ -29,6 +30,7 @@ export async function serveToNodes(
     const step = others.length > 0 ? `Choose from: ${others.join(", ")}` : "To add a machine: lux9 invite";
     throw new Exit("failed", visible(`${unknown} is no other node of the mesh that can get files. ${step}`));
   }
+  if (write) members.filter(({ name }) => nodes.includes(name)).forEach(refuseReader);
   printAnswer(await mount(), json, []);
   // The standard output of --json holds only JSON.
   const say = json ? note : print;

@@ -31,3 +31,4 @@ export { bindNames, type NameBindings, renamedTo, rightHolders } from "./name_bi
 export { lineOf } from "./rules/members.ts";
 export { RULE_SET } from "./rules/membership.ts";
 export { admitting, renaming, shareName, unsharing } from "./stable_names.ts";
+export { refuseReader } from "./refuse_reader.ts";

@@ -7,7 +7,14 @@ import { Serial } from "../../lib/async/serial.ts";
 import { LingeringDenials } from "./lingering_denials.ts";
 import { volumeStore } from "./origins.ts";
 import type { Config } from "../config/mod.ts";
-import { configByHolders, nodesIn, presentNames, type RightHolders, ruleByHolders } from "./right_holders.ts";
+import {
+  configByHolders,
+  configForReaders,
+  nodesIn,
+  presentNames,
+  type RightHolders,
+  ruleByHolders,
+} from "./right_holders.ts";
 
 /** Policy files by name. */
 export type PolicyFiles = ReadonlyMap<string, PolicyFile>;
@@ -33,12 +40,13 @@ export class NodePolicies {
   readonly written = new Subscribers<[rules: readonly Rule[]]>();
   /** A refusal that no request reports. */
   readonly refused = new Subscribers<[user: string, path: string, reason: string]>();
-  /** A written name stands for another member than before, so `inForce` gives another result. */
+  /** A written name stands for another member than before, or the readers are others, so `inForce` gives another result. */
   readonly holdersChanged = new Subscribers();
   /** Throws if a text for `/agreed/policies` has a denial that would protect nothing. The service of `/policies` sets it. */
   checkAgreed: (name: string, text: Uint8Array) => Promise<void> = () => Promise.resolve();
   #holders: RightHolders = new Map();
   #renamed: RightHolders = new Map();
+  #readers: readonly string[] = [];
   #configs = new WeakMap<Config, Config>();
   #local: PolicyFiles = new Map();
   #agreed: PolicyFiles = new Map();
@@ -156,14 +164,28 @@ export class NodePolicies {
     this.holdersChanged.emit();
   }
 
+  /** The present names of the members with the role `reader`. */
+  setReaders(readers: readonly string[]): void {
+    if (String(readers) === String(this.#readers)) return;
+    this.#readers = readers;
+    this.#configs = new WeakMap();
+    this.holdersChanged.emit();
+  }
+
   /** The present name of the member that has the rights of a written name. */
   holderOf(written: string): string | undefined {
     return presentNames(this.#holders, written)[0];
   }
 
-  /** The configuration with the members' present names in `export` and `allow`. Every check of those rights reads this. */
+  /**
+   * The configuration with the members' present names in `export` and `allow`, and without a reader's rights to change things.
+   * Every check of those rights reads this.
+   */
   inForce(config: Config): Config {
-    return this.#configs.getOrInsertComputed(config, () => configByHolders(config, this.#holders));
+    return this.#configs.getOrInsertComputed(
+      config,
+      () => configForReaders(configByHolders(config, this.#holders), this.#readers),
+    );
   }
 
   /** The paths of a volume's root. One that is mounted nowhere goes by `/vol/NAME`. */

@@ -31,6 +31,28 @@ export function configByHolders(config: Config, holders: RightHolders): Config {
   };
 }
 
+/** The configuration in which these nodes only read. Running a program and using the network can change anything. */
+export function configForReaders(config: Config, readers: readonly string[]): Config {
+  if (readers.length === 0) return config;
+  const allow = Object.entries(config.allow ?? {}).flatMap(([name, allowance]): [string, Allowance][] => {
+    if (!readers.includes(name)) return [[name, allowance]];
+    const dev = Object.keys(allowance.dev ?? {}).map((device) => [device, "read" as const]);
+    const reading: [string, Allowance][] = dev.length > 0 ? [[name, { dev: Object.fromEntries(dev) }]] : [];
+    // As in `configByHolders`, the whole entry stays under a name that no node can have.
+    return [...reading, [`--${name}`, allowance]];
+  });
+  return {
+    ...config,
+    export: config.export?.flatMap((rule) => {
+      const reading = rule.to.filter((name) => readers.includes(name));
+      if (!rule.write || reading.length === 0) return [rule];
+      const writing = rule.to.filter((name) => !readers.includes(name));
+      return [{ ...rule, to: writing }, { ...rule, to: reading, write: false }];
+    }),
+    allow: Object.fromEntries(allow),
+  };
+}
+
 /**
  * Rules only ever restrict nodes. So a rule applies to every member that its name can mean: the holder here, the present bearer,
  * and the one that was `renamed` from it. An exception is a right, and goes to the holder alone.

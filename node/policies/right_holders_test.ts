@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { configByHolders, ruleByHolders } from "./right_holders.ts";
+import { configByHolders, configForReaders, ruleByHolders } from "./right_holders.ts";
 
 Deno.test("a rule restricts every node that its name can mean, and excepts only the holder", () => {
   const rule = { who: ["node:pi"], except: ["node:pi"] } as never;
@@ -13,4 +13,15 @@ Deno.test("rights without a holder go to nobody, but keep their server", () => {
     allow: { "-pi": { cpu: true } },
     export: [{ path: "/data", to: ["nas"] }],
   });
+});
+
+Deno.test("a reader keeps only its rights to read", () => {
+  const all = { cpu: true, net: ["*:80"], listen: ["*:80"], dev: { door: "write" } };
+  const config = {
+    allow: { pi: all, nas: all },
+    export: [{ path: "/data", to: ["pi", "nas"], write: true }],
+  };
+  const { allow, export: rules } = configForReaders(config as never, ["pi"]);
+  assert.deepEqual([allow!.pi, allow!.nas], [{ dev: { door: "read" } }, all]);
+  assert.deepEqual(rules!.map(({ to, write }) => `${to} ${write}`), ["nas true", "pi false"]);
 });

@@ -72,6 +72,12 @@ export class Offers {
   async add(offer: Offer, key = this.#keyOf(offer.node)): Promise<void> {
     const { node, ticket, path, write, inode } = offer;
     const isOwnJob = key === this.#host.mesh()?.kept.key;
+    if (write && this.#isReader(key)) {
+      throw new NineError(
+        "EACCES",
+        `${node} is a reader, so its jobs cannot change ${path}: pass --read-only, and end other offered paths with :ro`,
+      );
+    }
     // An offer gives another node no right to run translators here. The job has that right where its node has it anyway.
     const exports = () => [
       { path, write, compute: isOwnJob },
@@ -105,6 +111,13 @@ export class Offers {
     await this.#save();
   }
 
+  /** Withdraws the writable offers to nodes that have become readers. */
+  async review(): Promise<void> {
+    const ended = [...this.#open.values()].filter(({ offer, key }) => offer.write && this.#isReader(key));
+    for (const { offer } of ended) this.#withdraw(offer.ticket);
+    if (ended.length > 0) await this.#save();
+  }
+
   /** Serves a folder on a stream whose other end has proven to have that key. Never throws. */
   async serve(ticket: string, key: Key | undefined, duplex: Duplex): Promise<void> {
     const lines = new JsonLines<never, FilesAnswer | Refusal>(duplex);
@@ -127,6 +140,11 @@ export class Offers {
   async stop(): Promise<void> {
     await this.#saving.run(() => {});
     for (const ticket of this.#open.keys()) this.#withdraw(ticket);
+  }
+
+  #isReader(key: Key): boolean {
+    const kept = this.#host.mesh()?.kept;
+    return key !== kept?.key && kept?.membership.members.get(key)?.role === "reader";
   }
 
   #keyOf(node: string): Key {

@@ -53,6 +53,11 @@ export const cpu = declareService({
     });
 
     needs.mesh.use({ changed: () => desk?.review() });
+    node.policies.holdersChanged.subscribe(() => {
+      desk?.review();
+      // An offer whose end cannot be saved is refused when the next start restores it.
+      loaded.value?.offers.review().catch(() => {});
+    });
     needs.mesh.accept("cpu", async (duplex, { key }, ticket) => {
       const { restored } = await loaded.get();
       (await restored).serve(ticket, key, duplex);

@@ -58,6 +58,9 @@ export class BoundNames implements MeshPart {
       rightHolders(this.#bindings, this.#kept.membership),
       renamedTo(this.#kept.membership),
     );
+    this.#policies.setReaders(
+      this.#kept.members.flatMap(({ name, role }) => role === "reader" ? [name] : []),
+    );
     const text = JSON.stringify([...this.#bindings]);
     if (text === this.#saved) return;
     try {

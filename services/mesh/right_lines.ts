@@ -1,6 +1,7 @@
 /** The lines of `/mesh/ctl` that edit a member's rights in lux9.yaml, under whichever name they are written there. */
 import { NineError } from "../../9p/mod.ts";
 import type { ControlLine } from "../../mesh/control/mod.ts";
+import { refuseReader } from "../../mesh/membership/mod.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 import type { AttestedMembers } from "./attest/mod.ts";
@@ -16,11 +17,17 @@ interface RightsHost {
 }
 
 /** Runs a line `grant` or `withdraw`. */
-export async function changeGrant(line: ControlLine, { context, boundNames }: RightsHost): Promise<void> {
+export async function changeGrant(
+  line: ControlLine,
+  { context, mesh, boundNames }: RightsHost,
+): Promise<void> {
   const { config: { allow = {} }, configuration } = context;
   const node = line.at(0);
   const names = boundNames.writtenNames(node);
   if (line.verb === "grant" || names.length === 0) boundNames.checkMayGrant(node);
+  if (line.verb === "grant" && ["net", "listen", "cpu", "write"].some((right) => line.has(right))) {
+    refuseReader(mesh.kept.named(node));
+  }
   const written = names.filter((name) => Object.hasOwn(allow, name));
   await runGrantLine(
     line,
@@ -42,6 +49,7 @@ export async function changeExport(
   if (line.verb === "allow" && mesh.kept.named(node).role === "relay") {
     throw new NineError("EINVAL", `${node} is a relay or a vault, which gets no files: see lux9 mesh role`);
   }
+  if (line.verb === "allow" && line.has("write")) refuseReader(mesh.kept.named(node));
   if (!path.startsWith("/")) {
     throw new NineError(
       "EINVAL",

@@ -77,6 +77,9 @@ export class Follower {
     await this.#changes.idle;
     const mesh = this.host.mesh();
     if (!mesh || !this.trust.has(member.key)) return { state: "untrusted" };
+    if (member.role === "reader") {
+      return { state: "failed", reason: `${member.name} is a reader, which changes nothing on other nodes` };
+    }
     if (isAway(mesh, member.key)) return { state: "away" };
     const followed = await this.#downloads.getOrInsertComputed(member.key, () => new Serial())
       .run(() => this.#download(mesh, member)).catch(outcomeOf);
