@@ -16,6 +16,7 @@ import { homeOf } from "../base/home.ts";
 import { secondsOf } from "../base/command_line/option_values.ts";
 import { note, print, printJson, printLines, table, visible, warn } from "../base/output.ts";
 import { subcommand } from "../base/command_line/subcommands.ts";
+import { saysYes } from "../base/terminal/confirmed.ts";
 import { ofPresentUsers } from "./present_users.ts";
 import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { revokeDevices } from "../../faces/client/devices/mod.ts";
@@ -122,9 +123,13 @@ async function list(options: Options): Promise<void> {
 async function revoke(given: readonly string[], options: Options): Promise<void> {
   const ids = given.map((id) => TOKEN_TEXT.exec(id)?.[1] ?? id);
   const devices = devicesOf(options);
-  for (const id of ids) {
+  for (const id of [...ids]) {
     const token = devices.signInToken(id);
     if (token === undefined || ids.includes(token)) continue;
+    if (!options.dryRun && Deno.stdin.isTerminal()) {
+      if (wantsTokenRevoked(devices, id, token)) ids.push(token);
+      continue;
+    }
     warn(
       `${id} signed in with a token that still works, so it can sign in again. To end that too: lux9 token revoke ${token}`,
     );
@@ -145,6 +150,14 @@ async function revoke(given: readonly string[], options: Options): Promise<void>
       `${id} signed in under an older Lux9, and the links that it made then still work: see lux9 share-link ls`,
     );
   }
+}
+
+function wantsTokenRevoked(devices: Devices, browser: string, token: string): boolean {
+  note(
+    `${browser} signed in with the token ${token}, and can sign in again while that works. These end with the token:`,
+  );
+  for (const { kind, name } of devices.dependents(token)) note(`  its ${kind} ${visible(name)}`);
+  return saysYes("Revoke the token too?");
 }
 
 /** Collects `--scope` for commander. */
