@@ -1,10 +1,11 @@
 import { Option } from "commander";
 import type { Command } from "../base/command_line/command.ts";
-import { addressOf, markMissing, ShareLinks } from "../../faces/access/mod.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { addressOf, folderMark, markMissing, ShareLinks } from "../../faces/access/mod.ts";
 import { documentsToLink } from "../../faces/client/documents/mod.ts";
 import { reachableSite } from "../../lib/io/reachable.ts";
 import { httpFolder } from "../../node/home/mod.ts";
-import { NineError } from "../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../os/mod.ts";
 import { subcommand } from "../base/command_line/subcommands.ts";
 import { homeOf } from "../base/home.ts";
 import { secondsOf } from "../base/command_line/option_values.ts";
@@ -20,6 +21,7 @@ interface Options {
   readonly home?: string;
   readonly dryRun?: boolean;
   readonly json?: boolean;
+  readonly hidden?: boolean;
   readonly automerge?: "read" | "write";
   /** Seconds. */
   readonly expires?: number;
@@ -28,6 +30,7 @@ interface Options {
 export function define(command: Command): void {
   command.details(`
 Anybody who has a link can read its file or folder, until the link expires.
+A link to a folder leaves out hidden files, and ends with that folder.
 
 Examples:
   lux9 share-link /data/report.pdf
@@ -43,6 +46,7 @@ Examples:
   add("create", "make a link and print it, this once (the default)", "/data/photos --expires 30d")
     .argument("<path>", "a file or folder of the tree")
     .option("--expires <time>", "as 12h or 30d (default: 7d)", secondsOf)
+    .option("--hidden", "also show a folder's hidden files, such as .env and .git")
     .addOption(
       new Option("--automerge <right>", "make a WebSocket link for automerge-repo, to one document or all")
         .choices(["read", "write"]),
@@ -75,7 +79,9 @@ async function create(given: string, options: Options): Promise<void> {
   const expires = options.expires === undefined ? undefined : new Date(Date.now() + options.expires * 1000);
   const documents = options.automerge &&
     await documentsToLink(tree, tree, cleanPath(path), options.automerge === "write");
-  const link = await linksOf(options).create(tree, { path: cleanPath(path), documents, expires });
+  if (!documents) await checkServed(tree, cleanPath(path));
+  const { hidden } = options;
+  const link = await linksOf(options).create(tree, { path: cleanPath(path), documents, expires, hidden });
   if (options.json) {
     return printJson({
       ...link,
@@ -96,16 +102,26 @@ async function create(given: string, options: Options): Promise<void> {
   );
 }
 
+async function checkServed(tree: Tree, path: string): Promise<void> {
+  if (await ignoreErrno(["ENOENT"], tree.stat("/http.links"))) return;
+  if (!await ignoreErrno(["ENOENT", "ENOTDIR"], folderMark(tree, path))) return;
+  throw new NineError(
+    "EOPNOTSUPP",
+    "The node runs an older Lux9, which cannot keep a link to one folder: restart it with lux9 down && lux9 up --detach",
+  );
+}
+
 async function list(options: Options): Promise<void> {
   const stored = await ofPresentUsers(homeOf(options.home), linksOf(options).list());
   // Links can be listed without a node, but their paths cannot be checked then.
   await using tree = stored.length > 0 ? await connectIfRunning(options) : undefined;
-  const links = tree ? await markMissing(tree, stored) : stored;
+  const links = tree ? await markMissing(tree, stored, linksOf(options)) : stored;
   if (options.json) return printJson(links);
   if (links.length === 0) return note("There are no links: lux9 share-link create PATH makes one");
-  const rows = links.map(({ id, user = "(owner)", expires, path, automerge }) =>
-    [id, user, minute(expires), automerge ? `${path} (automerge ${automerge})` : path].map(visible)
-  );
+  const rows = links.map(({ id, user = "(owner)", expires, path, automerge, hidden }) => {
+    const terms = automerge ? `automerge ${automerge}` : hidden && "with hidden files";
+    return [id, user, minute(expires), terms ? `${path} (${terms})` : path].map(visible);
+  });
   printLines(table([["ID", "USER", "EXPIRES", "PATH"], ...rows]));
   for (const { id, path } of links.filter(({ isMissing }) => isMissing)) {
     note(`The link ${id} is broken: ${visible(path)} was moved or deleted. Put it back, or revoke the link`);

@@ -1,6 +1,7 @@
 import { namesOf, NineError, O, S, type Tree } from "../../9p/mod.ts";
 import { ignoreErrno, isWithin } from "../../os/mod.ts";
 import { AUTOMERGE_SUFFIX, lineageOf, type LinkedDocuments, type Token, Tokens } from "./tokens.ts";
+import { folderMark, hasItsTarget } from "./folder_mark.ts";
 import { within } from "../../lib/async/pause.ts";
 
 /** A share link as its maker sees it. */
@@ -14,6 +15,8 @@ export interface ShareLink {
   /** Of a link for Automerge clients: its right, and the URL of its document unless it covers a whole store. */
   readonly automerge?: "read" | "write";
   readonly document?: string;
+  /** Set if it shows the hidden files of its folder. */
+  readonly hidden?: boolean;
   /** Set by `markMissing`. */
   readonly isMissing?: boolean;
 }
@@ -43,10 +46,11 @@ export class ShareLinks {
    */
   async create(
     tree: Tree,
-    { path, expires = new Date(Date.now() + USUAL_MS), documents }: {
+    { path, expires = new Date(Date.now() + USUAL_MS), documents, hidden }: {
       path: string;
       expires?: Date;
       documents?: LinkedDocuments;
+      hidden?: boolean;
     },
     maker?: Token,
   ): Promise<ShareLink & { url: string }> {
@@ -57,6 +61,7 @@ export class ShareLinks {
       throw new NineError("EACCES", `${path} is in no scope of the token, so the token cannot share it`);
     }
     await checkShareable(tree, path);
+    const target = documents ? undefined : { folder: await folderMark(tree, path) };
     const lineage = maker && lineageOf(maker);
     const all = this.tokens.list();
     const ended = all.filter((link) => !this.tokens.works(link));
@@ -72,6 +77,8 @@ export class ShareLinks {
         ? maker?.scopes ?? [{ path: documents.folder, write: documents.write }]
         : [{ path, write: false }],
       documents: documents && { ...documents, path },
+      target,
+      hidden: hidden && target?.folder ? true : undefined,
       ...lineage,
       expires: this.tokens.cappedEnd(+expires, lineage?.parent),
     });
@@ -120,24 +127,29 @@ export function addressOf(site: string, { url, automerge }: ShareLink & { url: s
   return (automerge ? site.replace(/^http/, "ws") : site) + url;
 }
 
-/** Marks the links at whose path nothing is now, as after a rename. A path that cannot be checked stays unmarked. */
-export async function markMissing(tree: Tree, links: readonly ShareLink[]): Promise<ShareLink[]> {
+/** Marks the links whose file or folder is not at their path, as after a rename. A path that cannot be checked stays unmarked. */
+export async function markMissing(
+  tree: Tree,
+  links: readonly ShareLink[],
+  { tokens }: ShareLinks,
+): Promise<ShareLink[]> {
   const marked = [...links];
   await within(
     CHECK_MS,
     Promise.allSettled(links.map(async (link, i) => {
       // A link to a document follows it through a rename.
-      if (!link.document && !await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(link.path))) {
-        marked[i] = { ...link, isMissing: true };
-      }
+      const token = link.document ? undefined : tokens.get(link.id);
+      if (!token) return;
+      const isThere = tree.stat(link.path).then(() => hasItsTarget(tree, token));
+      if (!await ignoreErrno(["ENOENT", "ENOTDIR"], isThere)) marked[i] = { ...link, isMissing: true };
     })),
   );
   return [...marked];
 }
 
-function shown({ id, scopes, user, created, expires, documents }: Token): ShareLink {
+function shown({ id, scopes, user, created, expires, documents, hidden }: Token): ShareLink {
   const link = { id, path: (documents ?? scopes![0]).path, user, created, expires: expires! };
-  if (!documents) return link;
+  if (!documents) return hidden ? { ...link, hidden } : link;
   return {
     ...link,
     automerge: documents.write ? "write" : "read",

@@ -38,6 +38,10 @@ export interface NewToken extends Grant {
   readonly browser?: string;
   /** Of a ticket: only a process of this user on this machine may use it. */
   readonly uid?: number;
+  /** Of a share link. `folder` is the mark of its folder, and is absent for a file. */
+  readonly target?: { readonly folder?: string };
+  /** Of a link to a folder: it also shows the names that begin with a dot. */
+  readonly hidden?: boolean;
   /** Of a link for Automerge clients. */
   readonly documents?: LinkedDocuments & { readonly path: string };
 }
@@ -95,7 +99,7 @@ export class Tokens {
     const random = crypto.getRandomValues(new Uint8Array(30)).toHex();
     const text = `lux9_${random}${wanted.documents ? AUTOMERGE_SUFFIX : ""}`;
     const id = random.slice(0, 12);
-    const token = { id, ...wanted, created: new Date().toISOString(), hash: await hashOf(text) };
+    const token = { id, ...wanted, created: new Date().toISOString(), hash: await hashOf(text, wanted) };
     await Deno.mkdir(this.#folder, { recursive: true, mode: 0o700 });
     await Deno.writeTextFile(this.#file(id), JSON.stringify(token), { createNew: true, mode: 0o600 });
     await syncFile(this.#file(id));
@@ -105,7 +109,7 @@ export class Tokens {
   /** The token with that text, expired or not. */
   async find(text: string): Promise<Token | undefined> {
     const token = this.get(TOKEN_TEXT.exec(text)?.[1] ?? "");
-    return token && token.hash === await hashOf(text) ? token : undefined;
+    return token && token.hash === await hashOf(text, token) ? token : undefined;
   }
 
   /** Asks the disk each time, so that revoking holds from the next request on. */
@@ -218,6 +222,8 @@ export class Tokens {
   }
 }
 
-async function hashOf(text: string): Promise<string> {
-  return new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))).toHex();
+/** A link to a folder is hashed differently, so that the previous release, which would show more by it, does not take it. */
+async function hashOf(text: string, { target }: NewToken): Promise<string> {
+  const hashed = new TextEncoder().encode(target?.folder ? `${text} folder` : text);
+  return new Uint8Array(await crypto.subtle.digest("SHA-256", hashed)).toHex();
 }

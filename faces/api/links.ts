@@ -11,6 +11,7 @@ const path = "/api/v1/links";
 const automerge = z.enum(["read", "write"]).optional().describe(
   "Makes it a WebSocket link for automerge-repo clients, with this right",
 );
+const hidden = z.boolean().optional().describe("A link to a folder also shows names that begin with a dot");
 const fields = {
   id: z.string(),
   path: z.string(),
@@ -18,11 +19,12 @@ const fields = {
   created: z.iso.datetime(),
   expires: z.iso.datetime(),
   automerge,
+  hidden,
   document: z.string().optional().describe("The Automerge URL of the one document that it covers"),
 };
 const Link = z.object({
   ...fields,
-  isMissing: z.boolean().optional().describe("Nothing is at its path now, as after a rename"),
+  isMissing: z.boolean().optional().describe("Its file or folder is not at its path now, as after a rename"),
 }).openapi("Link");
 const NewLink = z.object({
   ...fields,
@@ -36,6 +38,7 @@ const NewLink = z.object({
 const WantedLink = z.strictObject({
   path: TreePath,
   automerge,
+  hidden,
   expires: z.iso.datetime({ offset: true }).optional()
     .describe("Within a year; by default in a week. A link also ends with the token that made it"),
 }).openapi("WantedLink");
@@ -74,14 +77,14 @@ const REVOKE = createRoute({
 export function linkRoutes(api: Api, { folder, hasUser, outerUrls, connectAsOwner }: FaceNode): void {
   const links = new ShareLinks(folder);
   api.openapi(CREATE, async (c) => {
-    const { path, expires, automerge } = c.req.valid("json");
+    const { path, expires, automerge, hidden } = c.req.valid("json");
     const { files, token } = c.env.caller;
     await using ownersTree = automerge && await connectAsOwner();
     const documents = ownersTree &&
       await documentsToLink(files.tree, ownersTree, path, automerge === "write");
     const link = await links.create(
       files.tree,
-      { path, documents, expires: expires ? new Date(expires) : undefined },
+      { path, documents, hidden, expires: expires ? new Date(expires) : undefined },
       token,
     );
     const site = reachableSite(outerUrls());
@@ -91,7 +94,7 @@ export function linkRoutes(api: Api, { folder, hasUser, outerUrls, connectAsOwne
     const { path } = c.req.valid("query");
     const { files, token } = c.env.caller;
     const listed = links.list(token).filter((link) => hasUser(link.user) && (!path || link.path === path));
-    return c.json({ links: await markMissing(files.tree, listed) }, 200);
+    return c.json({ links: await markMissing(files.tree, listed, links) }, 200);
   });
   api.openapi(REVOKE, async (c) => {
     await links.revoke(c.req.valid("param").id, c.env.caller.token);

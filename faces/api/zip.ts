@@ -56,7 +56,7 @@ export function zipRoutes(api: Api): void {
     if (selection !== undefined && !names) {
       throw new NineError("ENOENT", "The selection has expired: select the files again");
     }
-    return await sendZip(c.env.caller.files, path, names);
+    return await sendZip(c.env.caller.files, path, { names });
   });
   api.openapi(SELECT, (c) => {
     const { path, names } = c.req.valid("json");

@@ -1,5 +1,6 @@
 import type { Context, Hono } from "hono";
 import { namesOf, NineError, pathOf, Qt } from "../../9p/mod.ts";
+import { hasItsTarget } from "../access/mod.ts";
 import type { FileInfo } from "../client/files/mod.ts";
 import { faceApp, type FaceEnv, logFault, noticePage, sendFile, statusOf, treePath } from "../http/mod.ts";
 import { sendZip } from "../zip/mod.ts";
@@ -25,6 +26,11 @@ async function answer(c: Context<FaceEnv>): Promise<Response> {
   const [secret, ...below] = namesOf(treePath(c.req.url, "/link"));
   const shared = namesOf(scopes![0].path);
   const isFolder = await isPlainFolder(c, shared);
+  if (!await hasItsTarget(files.tree, token)) {
+    throw new NineError("ENOENT", "The link was for another folder");
+  }
+  const isShown = (name: string) => token.hidden === true || !name.startsWith(".");
+  if (isFolder && !below.every(isShown)) throw new NineError("ENOENT", "The link leaves out hidden files");
   // This address lacks the file's name, so a header gives it.
   if (!isFolder && below.length === 0) return await sendFile(c.req.raw, files, pathOf(shared), true);
   if (!isFolder && pathOf(below) !== `/${shared.at(-1)}`) {
@@ -35,8 +41,8 @@ async function answer(c: Context<FaceEnv>): Promise<Response> {
     if (c.req.query("thumbnail") !== undefined) return await sendThumbnail(c.req.raw, files, path);
     return await sendFile(c.req.raw, files, path, c.req.query("download") !== undefined);
   }
-  if (c.req.query("zip") !== undefined) return await sendZip(files, path);
-  const { entries, next } = await files.list(path, { sort: "name", cursor: c.req.query("after") });
+  if (c.req.query("zip") !== undefined) return await sendZip(files, path, { isShown });
+  const { entries, next } = await files.list(path, { sort: "name", cursor: c.req.query("after"), isShown });
   return await c.html(
     listingPage({
       top: `${c.env.base}/link/${secret}`,

@@ -12,8 +12,15 @@ const ARCHIVES_MAX = 8;
 const LEFT_OUT = "LEFT OUT OF THIS ARCHIVE.txt";
 const underWay = new WeakMap<Files, number>();
 
-/** Answers with the folder at `path`, or with these names in it. The archive has one folder at its top. */
-export async function sendZip(files: Files, path: string, names?: readonly string[]): Promise<Response> {
+interface Selection {
+  /** Only these names of the top folder. */
+  readonly names?: readonly string[];
+  /** The archive says nothing of other names, at any depth. */
+  readonly isShown?: (name: string) => boolean;
+}
+
+/** Answers with the folder at `path`, or with a selection of it. The archive has one folder at its top. */
+export async function sendZip(files: Files, path: string, selection: Selection = {}): Promise<Response> {
   if (path === "/") {
     throw new NineError("EINVAL", "The whole tree has no end: choose a folder, such as /data");
   }
@@ -23,12 +30,16 @@ export async function sendZip(files: Files, path: string, names?: readonly strin
   if ((underWay.get(files) ?? 0) >= ARCHIVES_MAX) {
     throw new HttpError(429, "EAGAIN", `${ARCHIVES_MAX} archives are being sent: wait for one`);
   }
-  return new Response(ReadableStream.from(zipStream(entries(files, top, names))), {
+  return new Response(ReadableStream.from(zipStream(entries(files, top, selection))), {
     headers: { "content-type": "application/zip", "content-disposition": attachment(`${top.name}.zip`) },
   });
 }
 
-async function* entries(files: Files, top: FileInfo, names?: readonly string[]): AsyncGenerator<ZipEntry> {
+async function* entries(
+  files: Files,
+  top: FileInfo,
+  { names, isShown = () => true }: Selection,
+): AsyncGenerator<ZipEntry> {
   const nameOf = (path: string) => top.name + path.slice(top.path.length);
   const leftOut: string[] = [];
   const leaveOut = (path: string) => (thrown: unknown): undefined => {
@@ -59,7 +70,7 @@ async function* entries(files: Files, top: FileInfo, names?: readonly string[]):
     });
     if (type === "directory") {
       yield { ...described(S.IFDIR, "/"), contents: new Uint8Array() };
-      for await (const child of inside(info)) yield* entry(child);
+      for await (const child of inside(info)) if (isShown(child.name)) yield* entry(child);
     } else if (target !== undefined) {
       yield { ...described(S.IFLNK), contents: new TextEncoder().encode(target) };
     } else {

@@ -23,7 +23,7 @@ export const http = declareService({
   name: "http",
   needs: { listeners, outbound, users },
   keys: { http: KEYS.http },
-  paths: { "http.outer": { kind: "control" } },
+  paths: { "http.outer": { kind: "control" }, "http.links": { kind: "control" } },
   home: ["http"],
   async start({ home, config, launch, onRested }, needs) {
     let running: RunningHttp | undefined;
@@ -96,6 +96,8 @@ export const http = declareService({
         },
       },
       files: {
+        // The command stores a link itself, and learns here that this node serves the links to folders that it makes.
+        "http.links": { isListed: false, text: () => "folders\n" },
         "http.outer": {
           isListed: false,
           text: () => `${JSON.stringify(running?.listening().outerUrls ?? [])}\n`,

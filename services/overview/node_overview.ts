@@ -41,6 +41,7 @@ export class NodeOverview {
     const { host } = this;
     return this.#asOwner(async (tree) => {
       const { read, failures } = reportReader(tree);
+      const links = new ShareLinks(httpFolder(host.home));
       // In the order in which a change travels, so that it cannot slip between two reports.
       const overview = overviewOf({
         ...await this.#holdersOfData(tree, await read("/folders.json")),
@@ -49,7 +50,7 @@ export class NodeOverview {
         vaults: await host.vaults(),
         status: await read("/status.json"),
         advice: await read("/advice.json"),
-        links: await markMissing(tree, new ShareLinks(httpFolder(host.home)).list()),
+        links: await markMissing(tree, links.list(), links),
         deadDenials: await host.deadDenials(),
         succeeded: this.#succeeded,
         failures,

@@ -54,7 +54,9 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
         kind: "link",
         name: path,
         level: "ok",
-        text: `public until ${expires.slice(0, 10)}${isMissing ? ", but nothing is at this path now" : ""}`,
+        text: `public until ${expires.slice(0, 10)}${
+          isMissing ? ", but what it shared is not at this path now" : ""
+        }`,
         command: commandOf("share-link", "revoke", id),
       }
     )),

@@ -99,6 +99,45 @@ Deno.test("zip archives and share links", async (t) => {
     assert.deepEqual(await listed(rig.token), [owners.id]);
   });
 
+  await t.step("a link to a folder leaves out hidden files, unless its maker includes them", async () => {
+    for (const name of ["a", ".env", "in/.git/config"]) {
+      await expect(201, put(rig, `/data/site/${name}`, "x"));
+    }
+    const { url } = await share({ path: "/data/site" });
+    assert.doesNotMatch(await expect(200, visit(url)), /\.env/);
+    for (const name of [".env", "%2Eenv?thumbnail", "in/.git/config", "in/.git/?zip"]) {
+      await expect(404, visit(url + name));
+    }
+    assert.deepEqual(Object.keys(await unpacked(rig, visit(`${url}?zip`))).sort(), [
+      "site/",
+      "site/a",
+      "site/in/",
+    ]);
+    const whole = await ok("--home", rig.node.home, "share-link", "/data/site", "--hidden");
+    await expect(200, visit(`${new URL(whole.trim()).pathname}.env`));
+    await expect(200, visit(`${(await share({ path: "/data/site", hidden: true })).url}in/.git/config`));
+    await expect(200, visit((await share({ path: "/data/site/.env" })).url));
+  });
+
+  await t.step("a link to a folder ends with that folder, and one to a file survives a save", async () => {
+    for (const name of ["scans/a", "tax/a", "note", "note.new"]) {
+      await expect(201, put(rig, `/data/${name}`, name));
+    }
+    const folder = await share({ path: "/data/scans" });
+    const file = await share({ path: "/data/note" });
+    await tree.rename("/data/note.new", "/data/note");
+    assert.equal(await expect(200, visit(file.url)), "note.new");
+    await tree.remove("/data/scans/a");
+    await expect(200, visit(folder.url));
+    await tree.remove("/data/scans");
+    await tree.rename("/data/tax", "/data/scans");
+    await expect(404, visit(`${folder.url}a`));
+    assert.match(await expect(200, rig.fetch("/api/v1/links?path=/data/scans")), /"isMissing":true/);
+    await tree.remove("/data/note");
+    await tree.rename("/data/scans", "/data/note");
+    await expect(404, visit(`${file.url}a`));
+  });
+
   await t.step("an expired link is refused", async () => {
     const { tokens } = new ShareLinks(httpFolder(rig.node.home));
     for (const [ms, status] of [[60_000, 200], [-1, 404]]) {

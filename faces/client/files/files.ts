@@ -36,9 +36,17 @@ export class Files {
   /** One page of a directory. Links in it are not followed. */
   list(
     path: string,
-    { cursor, limit = 1000, sort }: { cursor?: string; limit?: number; sort?: "name" } = {},
+    { cursor, limit = 1000, sort, isShown }: {
+      cursor?: string;
+      limit?: number;
+      sort?: "name";
+      /** With `sort`: other names are neither on a page nor in its cursor. */
+      isShown?: (name: string) => boolean;
+    } = {},
   ): Promise<Listing> {
-    return sort ? listSorted(this.tree, path, cursor, limit) : list(this.tree, path, cursor ?? "0", limit);
+    return sort
+      ? listSorted(this.tree, path, cursor, limit, isShown)
+      : list(this.tree, path, cursor ?? "0", limit);
   }
 
   /** All pages. */

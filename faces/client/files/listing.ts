@@ -57,6 +57,7 @@ export async function listSorted(
   path: string,
   cursor: string | undefined,
   limit: number,
+  isShown: (name: string) => boolean = () => true,
 ): Promise<Listing> {
   if (cursor !== undefined && !/^[df]\//.test(cursor)) throw badCursor();
   const collator = new Intl.Collator("en", { numeric: true });
@@ -70,7 +71,8 @@ export async function listSorted(
   const trim = () => names.sort((a, b) => compare(a.key, b.key)).splice(limit + 1);
   for await (const entry of (await opened.open(O.RDONLY)).list()) {
     const key = keyOf(entry);
-    if (isPartName(entry.name) || cursor !== undefined && compare(key, cursor) <= 0) continue;
+    if (isPartName(entry.name) || !isShown(entry.name)) continue;
+    if (cursor !== undefined && compare(key, cursor) <= 0) continue;
     if (names.push({ key, entry }) > 4 * limit) trim();
   }
   trim();

@@ -11,13 +11,14 @@ interface Link {
   readonly user?: string;
   readonly expires: string;
   readonly isMissing?: boolean;
+  readonly hidden?: boolean;
   readonly automerge?: "read" | "write";
 }
 
 const LIFETIMES_HOURS = { "An hour": 1, "A day": 24, "A week": 7 * 24, "30 days": 30 * 24 };
 
 /** Makes a link that shows a file or folder to anybody who has it. */
-export async function share(path: string): Promise<void> {
+export async function share(path: string, isFolder = false): Promise<void> {
   const hours = h(
     "select",
     {},
@@ -25,14 +26,20 @@ export async function share(path: string): Promise<void> {
       h("option", { value, selected: text === "A week" }, text)
     ),
   );
+  const hidden = h("input", { type: "checkbox" });
   let made: Link & { url: string; publicUrl?: string } | undefined;
   await dialog(`Share ${visible(nameOf(path))}`, [
     h("p", {}, "Anybody who has the link and can reach this node can read it, without signing in."),
     field("Valid for", hours),
+    isFolder && h("label", { class: "row" }, hidden, "Include hidden files, such as .env and .git"),
     await linkList(path, undefined),
   ], {
     "Create link": async () =>
-      made = await post("links", { path, expires: new Date(Date.now() + Number(hours.value) * 3_600_000) }),
+      made = await post("links", {
+        path,
+        hidden: hidden.checked,
+        expires: new Date(Date.now() + Number(hours.value) * 3_600_000),
+      }),
   });
   if (!made) return;
   const isLocal = /^(localhost|127\.|\[::1\])/.test(location.hostname);
@@ -52,7 +59,7 @@ export async function linkList(path: string | undefined, whenEmpty: Child): Prom
     const links = all.filter((one) => path === undefined || one.path === path);
     fill(element, links.length > 0 ? div("card", h("ul", { class: "list" }, links.map(row))) : whenEmpty);
   }
-  function row({ id, path: target, user, expires, isMissing, automerge }: Link): HTMLElement {
+  function row({ id, path: target, user, expires, isMissing, automerge, hidden }: Link): HTMLElement {
     async function revoke(): Promise<void> {
       await request(apiUrl(`links/${encodeURIComponent(id)}`), { method: "DELETE" });
       toast("The link no longer works");
@@ -70,6 +77,7 @@ export async function linkList(path: string | undefined, whenEmpty: Child): Prom
             "muted",
             `Automerge applications can ${automerge === "write" ? "read and change" : "read"} it`,
           ),
+        hidden && span("muted", "It includes hidden files"),
         isMissing &&
           span("trouble", "Broken: this was renamed, moved or deleted. Put it back, or share it again."),
       ),

@@ -68,7 +68,7 @@ async function folder(context: ViewContext): Promise<Child> {
   );
   const forReaders = path !== "/" && [
     linkButton("download", "Download", apiUrl("zip", { path }), `${nameOf(path)}.zip`),
-    button([icon("links"), "Share"], async () => (await loadActions()).share(path)),
+    button([icon("links"), "Share"], async () => (await loadActions()).share(path, true)),
     await pinButton(path, user),
   ];
   if (!mayChange) {
