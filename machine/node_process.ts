@@ -110,7 +110,8 @@ export class NodeProcess {
     this.#hasRolledBack = true;
     const error = `The node failed to start ${FAILED_STARTS_MAX} times`;
     log(`${error}: going back to the previous lux9.yaml`);
-    const process = this.#lux9(["rollback"]);
+    // Like the end of a trial, it restores everything: the broken step may have replaced the listener that leads in.
+    const process = this.#lux9(["rollback", "--yes"]);
     forEachLine(process.stdout, log);
     if ((await process.status).success) publish({ trouble: `${error}, so lux9.yaml was rolled back` });
   }

@@ -84,7 +84,9 @@ async function undo(number: string | undefined, options: Options): Promise<void>
   print(escapeText(`Taking back: ${run.command}`));
   for (const step of run.steps) {
     // A plan's own way back already names the home, if its command takes one.
-    const argv = needsNode || step[0] === "rollback" ? [...step, "--home", home] : step;
+    const argv = needsNode || step[0] === "rollback" ? [...step, "--home", home] : [...step];
+    // Only --force can take back more than the plan that the user has named.
+    if (step[0] === "rollback" && !options.force) argv.push("--yes");
     if (await runAttached(LAUNCHER, argv) !== 0) {
       throw new Exit("failed", `lux9 ${argv.map(shellWord).join(" ")} failed: lux9 undo tries again`);
     }

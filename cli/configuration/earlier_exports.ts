@@ -5,8 +5,8 @@ import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import { shellWord, visible } from "../base/output.ts";
 
 /**
- * Names the nodes that can use a folder which was just served at `path`. An export belongs to a path, so it outlasts the
- * folder that it was made for. The exports of `path` to the nodes in `replaced` are about to be replaced.
+ * Names the nodes that can use a folder which was just served at `path`. An export may be of a directory above
+ * it, or have been made ahead of it. The exports of `path` to the nodes in `replaced` are about to be replaced.
  */
 export async function earlierExportWarnings(
   path: string,

@@ -1,6 +1,7 @@
 import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Generations } from "../../node/config/mod.ts";
+import { confirmRollback } from "./confirm_rollback.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request, requestWith } from "./request.ts";
 import { Exit } from "../base/exit.ts";
@@ -18,17 +19,20 @@ import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 interface Options extends ConnectOptions {
   list?: boolean;
   json?: boolean;
+  yes?: boolean;
 }
 
 export function define(command: Command): void {
   withConnectOptions(command)
     .argument("[generation]", "its number in --list (default: the one before the current one)")
     .option("--list", "list the generations")
+    .option("--yes", "give back revoked rights without asking")
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
 Applies an earlier lux9.yaml, as a new generation. Repeating it goes further
 back. It restores settings, not files: lux9 snapshot restore does that.
+It asks before it gives back a right that was revoked.
 
 Examples:
   lux9 rollback
@@ -37,7 +41,7 @@ Examples:
     .action(rollback);
 }
 
-async function rollback(number: string | undefined, { list, json, ...options }: Options): Promise<void> {
+async function rollback(number: string | undefined, { list, json, yes, ...options }: Options): Promise<void> {
   if (number !== undefined && (list || !/^[1-9]\d{0,9}$/.test(number))) {
     throw new Exit("usage", "Give either --list, or the number of a generation in that list");
   }
@@ -60,7 +64,12 @@ async function rollback(number: string | undefined, { list, json, ...options }: 
       ...changes.map((change) => `change ${changeLines([change]).map((line) => line.trim()).join("; ")}`),
     ], json);
   }
-  const answer = await request(options, ["rollback", ...number === undefined ? [] : [number]]);
+  let generation = number === undefined ? undefined : Number(number);
+  if (!yes) {
+    await using tree = await connectIfRunning(options);
+    generation = await confirmRollback(generation, tree, homeOf(options.home));
+  }
+  const answer = await request(options, ["rollback", ...generation === undefined ? [] : [`${generation}`]]);
   printAnswer(answer, json, summaryOf(answer));
 }
 

@@ -1,6 +1,7 @@
-import { Errno, errnoOf, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrnoSync, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { type Config, parseConfig, textOf } from "./schema/config.ts";
 import { versionsKeptIn } from "./edits/servers.ts";
+import { sourcesAt, withoutEndedExports } from "./ended_exports.ts";
 import { failuresOf } from "./failures.ts";
 import type { Generations } from "./generations.ts";
 import { isWithdrawal, narrowedKeys } from "./rights.ts";
@@ -65,6 +66,8 @@ export class Configuration {
       }
       const { current } = generations.index;
       await failuresOf([() => this.#followFile(this.#stored.textOf(current))]);
+      // While lux9.yaml has an export that has ended, the next start must compare it with the same generation.
+      if (this.#hasUnsavedEnd()) return;
       if (this.#stored.textOf(current) === this.#stored.text) return;
       const reason = this.#stored.text === "" ? "no lux9.yaml" : "lux9.yaml as it was found";
       generations.update({ current: generations.add(this.#stored.text, reason, current), trial: undefined });
@@ -124,7 +127,7 @@ export class Configuration {
       this.#isDeclaration = candidate?.name === DECLARATION_NAME;
       const config = this.#completed(candidate);
       check?.(config);
-      if (candidate && textOf(config).trim() === "") {
+      if (candidate && textOf(this.parse(candidate.contents)).trim() === "") {
         throw new NineError(
           "EINVAL",
           `${candidate.name} is empty: to remove all settings, apply the text {}`,
@@ -180,7 +183,8 @@ export class Configuration {
       const isBehindFile = this.#target.isStopped && this.#stored.written() !== this.#stored.text;
       const returnsTo = number ?? trial?.back ?? (isBehindFile ? current : generations.find(current)?.parent);
       if (returnsTo === undefined) throw new NineError("ENOENT", "There is no earlier generation");
-      const config = this.parse(generations.required(returnsTo), generations.fileOf(returnsTo));
+      const earlier = this.parse(generations.required(returnsTo), generations.fileOf(returnsTo));
+      const config = returnsTo === trial?.back ? earlier : this.#withoutExportsOfNothing(earlier);
       check?.(config);
       const step = { config, reason: `rollback to ${returnsTo}`, file: textOf(config), returnsTo };
       return await this.#steps.verified(step).catch(async (thrown) => {
@@ -206,8 +210,11 @@ export class Configuration {
     return this.#enqueue(async () => {
       const { generations } = this;
       const edited = (text: string) => {
-        this.parse(text);
-        return edit(text) ?? text;
+        const before = this.parse(text);
+        const next = edit(text) ?? text;
+        return next === text || !before.export
+          ? next
+          : withoutEndedExports(before, this.parse(next), this.home);
       };
       const config = this.parse(edited(this.#stored.text));
       if (isWithdrawal(this.parse(this.#stored.text), config)) {
@@ -277,18 +284,38 @@ export class Configuration {
       this.#stored.withdrawals.keys = narrowedKeys(this.parse(last), this.parse(this.#stored.text));
       await this.#stored.saveWithdrawals();
     }
-    // `startingConfig` has added the versions of servers.
-    if (written !== this.#stored.text && textOf(this.#completed()) === this.#stored.text) {
+    // `startingConfig` has added the versions of servers, and removed the exports that have ended.
+    if (written !== this.#stored.text && textOf(this.#completed(undefined, last)) === this.#stored.text) {
       await replaceFile(this.#stored.file, this.#stored.text);
     }
   }
 
-  /** A candidate, or else `lux9.yaml`, with the versions of the servers that run. */
-  #completed(candidate?: Candidate): Config {
+  #hasUnsavedEnd(): boolean {
+    const exportsIn = (text: string) => JSON.stringify(this.parse(text).export);
+    const written = this.#stored.written();
+    return written !== this.#stored.text &&
+      ignoreErrnoSync(["EINVAL"], () => exportsIn(written) !== exportsIn(this.#stored.text)) === true;
+  }
+
+  /**
+   * An earlier generation, without the exports whose mount the rollback removes. Where it has another folder at the path, its
+   * export is for that folder, and comes back with it.
+   */
+  #withoutExportsOfNothing(earlier: Config): Config {
+    const running = ignoreErrnoSync(["EINVAL"], () => this.parse(this.#stored.text));
+    if (!running?.export) return earlier;
+    const orphans = running.export.filter(({ path }) => sourcesAt(earlier, path, this.home).size === 0);
+    const text = withoutEndedExports({ ...running, export: orphans }, earlier, this.home);
+    return text === textOf(earlier) ? earlier : this.parse(text);
+  }
+
+  /** A candidate, or else `lux9.yaml`, with the versions of the servers that run, and without the exports that it ends. */
+  #completed(candidate?: Candidate, running = this.#stored.text): Config {
     const given = this.parse(candidate?.contents ?? this.#stored.written(), candidate?.name);
-    return given.servers
-      ? this.parse(versionsKeptIn(given, this.parse(this.#stored.text)), candidate?.name)
-      : given;
+    if (!given.servers && !given.export) return given;
+    const before = this.parse(running);
+    const versioned = this.parse(versionsKeptIn(given, before), candidate?.name);
+    return this.parse(withoutEndedExports(before, versioned, this.home), candidate?.name);
   }
 
   /** Every job of the queue first tries the writes that have failed. */

@@ -403,3 +403,41 @@ Deno.test("Configuration: a withdrawal reaches the way back of a trial, and that
   await node.start();
   assert.equal(Deno.readTextFileSync(saved), text(5));
 });
+
+Deno.test("Configuration: an export ends with its source, and not otherwise", async () => {
+  await using node = await Node.with(1);
+  const exporting = (...mounts: string[]) =>
+    `mounts: [${mounts.map((one) => `{${one}}`)}]\nexport: [{path: /p/in, to: [beta]}]\n`;
+  const apply = (contents: string, trialMs?: number) =>
+    node.owner.apply({ contents, name: "new.yaml" }, trialMs);
+  const ways: Record<string, (next: string) => Promise<unknown>> = {
+    apply,
+    command: (next) => node.owner.edit("test", () => next),
+    start: (next) => (node.written = next, node.start()),
+  };
+  const a = "at: /p, host: /a";
+  const bind = "at: /p, bind: /q";
+  const cases: [before: string[], after: string[], stays: boolean][] = [
+    [[a], [], false],
+    [[a], ["at: /p, host: /b"], false],
+    [["at: /q, host: /a", bind], ["at: /q, host: /b", bind], false],
+    [[a], ["at: /p/, host: /a/, isolated: true"], true],
+    [[a], [a, "at: /p, host: /b, order: after"], true],
+    [[], [a], true],
+  ];
+  for (const [way, change] of Object.entries(ways)) {
+    for (const [before, after, stays] of cases) {
+      await apply("{}");
+      await apply(exporting(...before));
+      await change(exporting(...after));
+      const found = [node.running.export !== undefined, node.written.includes("beta")];
+      assert.deepEqual(found, [stays, stays], `${way}: ${before} to ${after}`);
+    }
+  }
+  await apply(exporting("at: /p, host: /b"), HOUR_MS);
+  assert.equal(node.running.export, undefined);
+  await node.owner.rollback();
+  assert.equal(node.written, exporting(a));
+  await node.owner.rollback();
+  assert.equal(node.running.export, undefined);
+});

@@ -57,6 +57,18 @@ export function narrowedKeys(before: Config, next: Config): string[] {
   );
 }
 
+/** The rights that `next` gives and `before` does not, each behind its key. One that another listed right implies is left out. */
+export function addedRights(before: Config, next: Config): string[] {
+  return Object.entries(RIGHTS).flatMap(([key, rightsIn]) => {
+    const added = new Set(rightsIn(next)).difference(new Set(rightsIn(before)));
+    const isImplied = (right: string) => {
+      const plain = right.replace(/ without (a TPM|attesting)$/, "");
+      return plain !== right && added.has(plain);
+    };
+    return [...added].filter((right) => !isImplied(right)).map((right) => `${key}: ${right}`);
+  });
+}
+
 /** Whether `next` withdraws rights, gives none, and differs only in these keys. */
 export function isWithdrawal(before: Config, next: Config, keys = Object.keys(RIGHTS)): boolean {
   const restOf = (config: Config) =>

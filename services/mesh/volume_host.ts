@@ -8,6 +8,7 @@ import {
   undeclaredIn,
   unmountedIn,
   unsubscribedIn,
+  withoutExportsOfVolume,
 } from "../../node/config/mod.ts";
 import { checkVolumeName, keyFileOf, volumeFolder } from "../../node/home/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
@@ -64,7 +65,8 @@ export function volumeHost(
     async drop(name, by) {
       await service.drop(name, by);
       await node.configuration.edit(`unsubscribe --drop ${name}`, (text) => {
-        const unmounted = unmountedIn(text, name) ?? text;
+        const unexported = withoutExportsOfVolume(node.configuration.parse(text), name, node.home);
+        const unmounted = unmountedIn(unexported, name) ?? unexported;
         return undeclaredIn(unmounted, name) ?? unmounted;
       });
     },

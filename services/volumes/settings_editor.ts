@@ -6,6 +6,7 @@ import {
   retentionOf,
   undeclaredIn,
   unsubscribedIn,
+  withoutExportsOfVolume,
 } from "../../node/config/mod.ts";
 import { localGlobsOf } from "./settings.ts";
 import type { Volumes } from "./volumes.ts";
@@ -48,6 +49,12 @@ export class SettingsEditor {
   async remove(name: string): Promise<void> {
     const { configuration, running } = this.#options;
     const shared = running().subscriptions?.find(({ volume, as = volume }) => as === name)?.volume;
+    if (running().export) {
+      await configuration.edit(
+        `volume rm ${name}`,
+        (text) => withoutExportsOfVolume(configuration.parse(text), name, configuration.home),
+      );
+    }
     if (shared) await configuration.edit(`volume rm ${name}`, (text) => unsubscribedIn(text, shared));
     if (!running().volumes?.some(({ volume }) => volume === name)) return;
     await configuration.edit(`volume rm ${name}`, (text) => undeclaredIn(text, name));

@@ -112,6 +112,17 @@ Deno.test("lux9 plan, apply, rollback and serve on a running node", async (t) =>
     await until("the audit has it", async () => /apply try=1 /.test(await text("/log/audit")));
   });
 
+  await t.step("a rollback gives a revoked right back only with --yes", async () => {
+    const exported = "export: [{path: /data, to: [beta]}]\n";
+    for (const contents of [exported, "# nothing\n"]) await write(`apply bytes=${contents.length}`, contents);
+    const { code, err } = await lux9("rollback", "--home", home);
+    assert.match(err, /beta may read \/data\n.*pass --yes/s);
+    assert.deepEqual([code, written()], [2, "# nothing\n"]);
+    await ok("rollback", "--yes", "--home", home);
+    assert.equal(written(), exported);
+    await ok("rollback", "--home", home);
+  });
+
   await t.step("a request that is wrong or incomplete changes nothing", async () => {
     for (
       const line of [

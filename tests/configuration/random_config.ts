@@ -64,7 +64,8 @@ export function nextConfig(random: Random, before: Keys): Keys {
     }),
     users: () => Object.fromEntries(some(["ann", "bob"]).map((name, i) => [name, { uid: 4000 + i }])),
     groups: () => Object.fromEntries(some(["crew"]).map((name) => [name, 4000 + random.below(2)])),
-    export: () => some(["/a", "/data"]).map((path) => ({ path, to: ["beta"], write: random.once(2) })),
+    // Nothing is mounted at these paths, since an export would end with its mount.
+    export: () => some(["/offered", "/lent"]).map((path) => ({ path, to: ["beta"], write: random.once(2) })),
     subscriptions: () => some(["shared"]).map((volume) => ({ volume })),
     copies: () => ({ days: 100 + random.below(2) }),
     merge: () => some(["*.md", "*.txt"]),
