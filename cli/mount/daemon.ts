@@ -6,6 +6,7 @@ import { remote } from "../../servers/remote/mod.ts";
 import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import { attachName, type MountOptions, waitMsOf } from "./options.ts";
 import { log } from "./log.ts";
+import { ownerOf } from "./owner.ts";
 import { startMount } from "./running.ts";
 import { waitForNode } from "./wait_for_node.ts";
 import { ACCESS_XATTR } from "../../9p/interface/mod.ts";
@@ -48,7 +49,9 @@ export async function serveMount(
   const own = ownerOf(address);
   const source = formatAddress(address);
   const owners = new Owners(principals, { ...own, ownsNode: isOurs && address.net === "unix" });
-  const allowOther = options.allowOther ?? own.uid !== Deno.uid();
+  // Without allow_other, the kernel would admit only root.
+  const isForOneUser = !options.allowOther && own.uid !== Deno.uid();
+  const allowOther = options.allowOther || isForOneUser;
   const catchSignals = () => {
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       Deno.addSignalListener(signal, stopped.resolve);
@@ -65,6 +68,7 @@ export async function serveMount(
       isLocal: address.net === "unix",
       isAway: () => !tree.isConnected || distant?.isWaiting() === true,
       containsLinks: options.containLinks,
+      isForOneUser,
       owners,
       poller,
     },
@@ -91,11 +95,4 @@ async function probeServer(
   const serverChecksAccess = isOurs &&
     await tree.root.getxattr(ACCESS_XATTR, signal).then(() => true, () => false);
   return { isOurs, serverChecksAccess };
-}
-
-/** Root mounts another user's socket for that user. */
-function ownerOf(address: Address): { uid: number; gid: number } {
-  if (Deno.uid() !== 0 || address.net !== "unix") return { uid: Deno.uid()!, gid: Deno.gid()! };
-  const { uid, gid } = Deno.statSync(address.path);
-  return { uid: uid!, gid: gid! };
 }

@@ -10,6 +10,7 @@ import { shellWord } from "../base/output.ts";
 import { findTool, runDaemon } from "../base/system_tools.ts";
 import { fuseMissing } from "./fuse_missing.ts";
 import { attachName, type MountOptions } from "./options.ts";
+import { ownerOf } from "./owner.ts";
 
 /** A way to mount: a program and its arguments. */
 export interface Way {
@@ -60,7 +61,7 @@ export async function v9fsCommand(address: Address, folder: string, options: Mou
   );
 }
 
-/** The options of mount(8) for v9fs. `access=any`: the session's user does everything, as with 9pfuse. */
+/** The options of mount(8) for v9fs. `access=any`: the session's user does everything, as with 9pfuse. A number admits only that user. */
 async function v9fsArgs(address: Address, folder: string, options: MountOptions): Promise<string[]> {
   const { aname } = options;
   const [source, transport] = address.net === "unix"
@@ -72,11 +73,12 @@ async function v9fsArgs(address: Address, folder: string, options: MountOptions)
   }
   const name = attachName(options);
   const tree = name === undefined ? [] : [`aname=${name}`];
+  const { uid } = ownerOf(address);
   const all = [
     ...transport,
     "version=9p2000.L",
     `uname=${processClaim().uname}`,
-    "access=any",
+    `access=${uid === Deno.uid() ? "any" : uid}`,
     "msize=131096",
     // How long it sleeps, in seconds, before it asks again for a lock that the node says others still hold.
     "locktimeout=1",

@@ -49,6 +49,7 @@ export class FileSystem {
   readonly moves = new Moves(this);
   readonly owners: Owners;
   readonly isNode: boolean;
+  readonly #isForOneUser: boolean;
   /** The path in the server's tree that the mount shows, without a slash at its end. */
   readonly rootPath: string;
   /** Counts the connections to the server. */
@@ -63,10 +64,16 @@ export class FileSystem {
     readonly server: Server,
     readonly inodes: Inodes,
     readonly device: Device,
-    { owners, isNode, root }: { owners: Owners; isNode: boolean; root: readonly string[] },
+    { owners, isNode, root, isForOneUser = false }: {
+      owners: Owners;
+      isNode: boolean;
+      root: readonly string[];
+      isForOneUser?: boolean;
+    },
   ) {
     this.owners = owners;
     this.isNode = isNode;
+    this.#isForOneUser = isForOneUser;
     this.rootPath = root.map((name) => `/${name}`).join("");
     this.lengths = new Lengths(device, () => !this.isBorrowed);
     this.cache = new KernelCache(server, inodes, device, this.lengths);
@@ -234,6 +241,12 @@ export class FileSystem {
     });
   }
 
+  /** The kernel answers other users from its caches without asking, unless the bits of the top keep them out. */
+  #isClosedTop({ qid, uid }: Attr): boolean {
+    return this.#isForOneUser && qid.path === this.inodes.root.attr.qid.path &&
+      this.owners.uid(uid) === this.owners.own.uid;
+  }
+
   putAttr(out: Packet, attr: Attr): void {
     out.put(abi.attr, {
       ino: BigInt(attr.qid.path),
@@ -245,7 +258,7 @@ export class FileSystem {
       atimensec: attr.atimeNsec,
       mtimensec: attr.mtimeNsec,
       ctimensec: attr.ctimeNsec,
-      mode: attr.mode,
+      mode: this.#isClosedTop(attr) ? attr.mode & ~0o077 : attr.mode,
       nlink: attr.nlink,
       uid: this.owners.uid(attr.uid),
       gid: this.owners.gid(attr.gid),

@@ -14,6 +14,7 @@ import { attributeOperations } from "./operations/attributes.ts";
 import { directoryOperations } from "./operations/directories.ts";
 import { fileOperations } from "./operations/files.ts";
 import { lockOperations } from "./operations/locks.ts";
+import { isGuest } from "./operations/creation.ts";
 import { nameOperations } from "./operations/names.ts";
 import { isMadeUp } from "./kernel_cache.ts";
 import type { Owners } from "./owners.ts";
@@ -49,8 +50,10 @@ export interface SessionOptions {
   readonly mayLag?: boolean;
   /** Whether a request would have to wait for the server now. Absent for a server that is always there. */
   readonly isAway?: () => boolean;
-  /** Whether symlinks that may lead out of the mount cannot be read. */
+  /** True: no symlink may lead out of the mount. False: all may. By default, only those of other nodes are contained. */
   readonly containsLinks?: boolean;
+  /** Whether only the user of `owners` and root may use a mount that the kernel opens to everybody. */
+  readonly isForOneUser?: boolean;
   readonly owners: Owners;
   /** The one that serves the socket of a remote tree; a shared one for a direct session. */
   readonly poller: Poller;
@@ -104,6 +107,15 @@ const WITH_EFFECT: ReadonlySet<number> = new Set([
   Opcode.REMOVEXATTR,
 ]);
 const WITH_ATTRIBUTES: ReadonlySet<number> = new Set([Opcode.LOOKUP, Opcode.GETATTR, Opcode.READDIRPLUS]);
+/** A program that was handed an open file may use it, whoever its user is. */
+const ON_OPEN_FILES: ReadonlySet<number> = new Set([
+  Opcode.READ,
+  Opcode.WRITE,
+  Opcode.FLUSH,
+  Opcode.FSYNC,
+  Opcode.RELEASE,
+  Opcode.RELEASEDIR,
+]);
 const LOGGED: readonly number[] = [Errno.EIO, Errno.ENOTCONN, Errno.EPROTO];
 
 /** Answers the kernel's requests for one mount from a tree, many at a time. */
@@ -225,7 +237,9 @@ export class FuseSession implements Receiver {
     }
     const operation = this.#replay?.operationFor(request) ?? this.#operations[opcode];
     if (this.#isStopped) device.reply(unique, Errno.ENOTCONN);
-    else if (operation) this.#answer(request, operation);
+    else if (this.#options.isForOneUser && isGuest(this.#fs, request) && !ON_OPEN_FILES.has(opcode)) {
+      device.reply(unique, Errno.EACCES);
+    } else if (operation) this.#answer(request, operation);
     else device.reply(unique, Errno.ENOSYS);
   }
 
