@@ -33,3 +33,5 @@ export {
   READS_XATTR,
 } from "./xattrs.ts";
 export { copiedMode, looksComputed, STORED_PATH_MIN } from "./looks_computed.ts";
+export { staysBelow } from "./link_facts.ts";
+export { linkText } from "./client/resolve.ts";

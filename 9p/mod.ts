@@ -95,3 +95,6 @@ export type { Message, MessageName } from "./wire/messages.ts";
 export { Reader } from "./wire/reader.ts";
 export * from "./client/mod.ts";
 export { Descriptor } from "./server/eager/descriptor.ts";
+export { askLinkFacts, LINK_XATTR, type LinkFacts, staysBelow } from "./link_facts.ts";
+export { linkText, realPath } from "./client/resolve.ts";
+export { checkCopiedLink } from "./client/copy/copied_link.ts";

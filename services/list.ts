@@ -11,6 +11,7 @@ export { outbound as "135" } from "./base/outbound/service.ts";
 export { volumes as "140" } from "./volumes/service.ts";
 export { sync as "150" } from "./sync/service.ts";
 export { scheduler as "160" } from "./base/scheduler/service.ts";
+export { containment as "165" } from "./containment/service.ts";
 export { translators as "170" } from "./translators/service.ts";
 export { packages as "180" } from "./packages/service.ts";
 export { exported as "190" } from "./exported/service.ts";

@@ -11,7 +11,7 @@ import type { NewFile, RemoteEntry } from "./dialects/verbs.ts";
 import { RemoteFile } from "./remote_file.ts";
 import { namesOf, splitPath } from "./path.ts";
 import { rename } from "./rename.ts";
-import { resolve } from "./resolve.ts";
+import { linkText, resolve } from "./resolve.ts";
 import { abandon } from "./walk.ts";
 import { type Source, wholeOrDiscarded, writeAll, writeFrom } from "./writing.ts";
 import { readWhole } from "./reading.ts";
@@ -194,7 +194,7 @@ export class Tree implements AsyncDisposable {
   }
   async readlink(path: string, signal?: AbortSignal): Promise<string> {
     await using file = await this.walk(path, {}, signal);
-    return await file.readlink(signal);
+    return await linkText(file, signal);
   }
 
   /** Renames a file. Throws EXDEV if the dialect or the server cannot move it to that directory. */

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { isSameFile, S } from "../../9p/client_only.ts";
+import { isSameFile, namesOf, S, staysBelow } from "../../9p/client_only.ts";
 import { copyTree } from "../../9p/client/copy/mod.ts";
 import type { CopyLocation, CopyOptions, CopyResult, Tree } from "../../9p/mod.ts";
 import type { Bulk, BulkEntry, Listed } from "../../faces/client/bulk/mod.ts";
@@ -92,11 +92,17 @@ class StreamedCopy {
   async send(page: readonly Listed[]): Promise<void> {
     for (const entry of page) {
       this.options.signal?.throwIfAborted();
-      if (entry.failure) this.#left.set(entry.path, 0);
+      if (entry.failure || this.#mayLeadOut(entry)) this.#left.set(entry.path, 0);
       else if (entry.bytes || entry.target !== undefined || isDirectory(entry)) this.#create(entry);
       else this.#left.set(entry.path, entry.size);
       await this.to.room();
     }
+  }
+
+  /** `copyTree` asks the node whether another node has written such a link. */
+  #mayLeadOut({ path, target }: BulkEntry): boolean {
+    return this.source.side.linkFacts !== undefined && target !== undefined &&
+      !staysBelow(target, namesOf(path).length - 1);
   }
 
   #create(entry: BulkEntry): void {
@@ -154,7 +160,7 @@ class StreamedCopy {
     try {
       const from = { side: source.side, path: posix.join(source.path, path) };
       const to = { side: target.side, path: posix.join(target.path, path) };
-      const done = await copyTree(from, to, { ...options, onProgress });
+      const done = await copyTree(from, to, { ...options, onProgress, top: source.path });
       for (const key of ["directories", "others", "failed", "lacking"] as const) {
         this.#result[key] += done[key];
       }

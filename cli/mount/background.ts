@@ -11,7 +11,9 @@ export function fuseCommand(address: Address, folder: string, options: MountOpti
   if (options.wait !== undefined) words.push("--wait", options.wait);
   if (options.allowOther) words.push("--allow-other");
   if (options.allowStale) words.push("--allow-stale");
-  if (options.containLinks) words.push("--contain-links");
+  if (options.containLinks !== undefined) {
+    words.push(options.containLinks ? "--contain-links" : "--no-contain-links");
+  }
   if (options.readOnly) words.push("--read-only");
   if (options.foreground) words.push("--foreground");
   return [...words, folder];

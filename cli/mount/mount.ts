@@ -22,8 +22,8 @@ export function define(command: Command): void {
       "--allow-stale",
       "faster below /n: what you see is at most a second old, and you always see your own changes",
     )
-    .option("--contain-links", "refuse symlinks that may lead out of the mount (default with NODE:PATH)")
-    .option("--no-contain-links", "let programs follow them to files of this machine")
+    .option("--contain-links", "refuse your own symlinks too, if they may lead out of the mount")
+    .option("--no-contain-links", "let programs follow other nodes' symlinks to files of this machine")
     .option("-f, --foreground", "stay until it is unmounted, and print the reasons for I/O errors")
     .option(
       "-o, --options <list>",

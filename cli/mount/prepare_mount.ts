@@ -12,16 +12,12 @@ import { entriesIn, hiddenBy, neededWith, suggestedMountPoint } from "./mount_po
 import { log } from "./log.ts";
 import { isOurs } from "./mounts.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
-import { isInMesh } from "../../node/home/mod.ts";
-import { homePath } from "../base/home.ts";
-import { note, print, shellWord, warn } from "../base/output.ts";
+import { print, shellWord, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
 import { addressOf, connectToNode } from "../base/connect.ts";
 import { progress } from "../base/terminal/mod.ts";
 
 const ANSWER_MS_MAX = 10_000;
-const OTHERS_LINKS =
-  "A symlink in another node's folder can lead programs to your own files. To refuse such links, mount with --contain-links, or mount NODE:PATH";
 
 /** Makes the checks that need no node, and returns the function that mounts. `folder` is a `realFolder`. */
 export async function prepareMount(folder: string, options: MountOptions): Promise<() => Promise<void>> {
@@ -43,12 +39,6 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
     progress.end();
     const how = `with ${way}. To unmount it: lux9 umount ${shellWord(folder)}`;
     print(`${options.source ?? formatAddress(address)} is mounted on ${folder} ${how}`);
-    if (way === "fuse" && options.source && options.containLinks && Deno.stdout.isTerminal()) {
-      print(
-        "Symlinks that may lead out of the mount are refused. To allow them, mount with --no-contain-links",
-      );
-    }
-    if (way !== "9pfuse" && followsOthersLinks(options)) (options.foreground ? log : note)(OTHERS_LINKS);
     // A daemon in the background has lost its standard error by now.
     if (way === "9pfuse") (options.foreground ? log : warn)(WARNING_OF_9PFUSE);
   };
@@ -71,12 +61,6 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
     if (!isMounted) await (v9fs ? mountBy(v9fs, folder) : mountInBackground(address, folder, options));
     announce();
   };
-}
-
-/** Whether the mount shows `/n` of a node in a mesh, and the user has not decided about symlinks there. */
-function followsOthersLinks({ addr, aname = "/", containLinks, home }: MountOptions): boolean {
-  return addr === undefined && containLinks === undefined && /^\/?(n(\/|$)|$)/.test(aname) &&
-    isInMesh(homePath(home));
 }
 
 /** Another server would take the suffix that stands for `--allow-stale` as a part of the tree's name. */

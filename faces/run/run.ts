@@ -1,10 +1,9 @@
-import { resolve } from "node:path";
 import {
   Errno,
   errnoOf,
   NineError,
   O,
-  Qt,
+  realPath,
   reasonOf,
   type RemoteFile,
   type Tree,
@@ -17,7 +16,6 @@ import { HttpError, statusOf } from "../http/mod.ts";
 import { isEvicted } from "../client/files/mod.ts";
 
 const NAME_BYTES_MAX = 255;
-const LINKS_MAX = 40;
 const PIECE_BYTES = 512 * 1024;
 /** Proxies take headers of 4 KiB. */
 const NOTES_LENGTH_MAX = 400;
@@ -124,20 +122,7 @@ async function pour(input: AsyncIterable<Uint8Array>, file: RemoteFile): Promise
 async function withoutLinks(tree: Tree, path: string): Promise<string> {
   await using file = await tree.walk(path, { follow: true });
   if (file.isDirectory) throw new NineError("EISDIR", `${path} is a directory: name a file`);
-  let real = "/";
-  const names = path.split("/");
-  for (let links = 0; names.length > 0;) {
-    const next = resolve(real, names.shift()!);
-    await using step = await tree.walk(next, { follow: false });
-    if (!(step.qid.type & Qt.SYMLINK)) real = next;
-    else if (++links > LINKS_MAX) throw new NineError("ELOOP", `${path} is a loop of symbolic links`);
-    else {
-      const target = await step.readlink();
-      if (target.startsWith("/")) real = "/";
-      names.unshift(...target.split("/"));
-    }
-  }
-  return real;
+  return await realPath(tree.root, path);
 }
 
 async function notesOf(tree: Tree, path: string): Promise<string> {

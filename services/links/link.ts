@@ -38,6 +38,8 @@ export interface LinkHost {
   /** Throws the reason if the link cannot start now. */
   checkReady(link: LinkConfig): void;
   makeHistoryVolume(): Promise<void>;
+  /** Lets a recipe's present text read outside its place. With `isFirstOnly`, only if it has no earlier approved text. */
+  approveRecipe(path: string, isFirstOnly: boolean): Promise<void>;
   report(file: string, thrown: unknown): void;
 }
 
@@ -87,6 +89,12 @@ export class Link {
     const count = this.#waiting.size;
     if (count > 0) return `${count === 1 ? "a change waits" : `${count} changes wait`} for lux9 link approve`;
     return this.#failure ?? this.#folder?.trouble;
+  }
+
+  /** Approves the present text of the link's recipe. */
+  async approveRecipe(): Promise<void> {
+    // A recipe that comes later is approved when the link first reads it.
+    await ignoreErrno(["ENOENT"], this.#host.approveRecipe(this.config.recipe!, false));
   }
 
   /** Starts the link if it has not started, and renews a recipe's output. Never rejects: it tries again by itself. */
@@ -315,8 +323,10 @@ export class Link {
   async #storeOutput(): Promise<void> {
     const { source, stored } = this.paths;
     const tree = await this.#host.tree();
+    // Adding a link approves the recipe that it finds, as it does files.
+    const approving = this.#host.approveRecipe(this.config.recipe!, !this.config.trusted);
     const [bytes, recipe] = await Promise.all([
-      tree.readFile(source, OUTPUT_BYTES_MAX),
+      approving.then(() => tree.readFile(source, OUTPUT_BYTES_MAX)),
       tree.stat(this.config.recipe!),
     ]).catch((thrown) => {
       throw new NineError("EIO", `the recipe ${this.config.recipe} gives no output: ${reasonOf(thrown)}`);

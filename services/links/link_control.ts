@@ -37,6 +37,7 @@ export async function answerLinks(
       recipe: source?.recipe,
       trusted: (trusted === undefined ? before?.trusted : trusted === "on") || undefined,
     });
+    if (recipe !== undefined) await linked().approveRecipe();
     await linked().refresh();
   } else if (verb === "rm" && rest.length === 0) {
     const { file } = linked().config;

@@ -22,6 +22,7 @@ export interface LinksHost {
   readonly events: Events;
   readonly folders: LinkHost["folders"];
   readonly report: LinkHost["report"];
+  readonly approveRecipe: LinkHost["approveRecipe"];
   connect(): Promise<Client>;
   /** Where volumes are mounted. */
   volumePlaces(): string[];
@@ -50,6 +51,7 @@ export class Links {
       makeHistoryVolume: () =>
         this.#historyVolume ??= this.#makeHistoryVolume().finally(() => this.#historyVolume = undefined),
       report: host.report,
+      approveRecipe: host.approveRecipe,
     };
   }
 

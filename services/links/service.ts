@@ -3,6 +3,7 @@ import type { RequestContext } from "../../9p/mod.ts";
 import type { Links } from "./mod.ts";
 import { LINKS } from "./settings.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
+import { containment } from "../containment/service.ts";
 import { log } from "../base/log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
@@ -16,11 +17,11 @@ const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolv
 /** The key `links`: dotfiles that follow a volume. `/links` shows them, and `/links.ctl` changes them. */
 export const links = declareService({
   name: "links",
-  needs: { folders, volumes, log, mesh },
+  needs: { folders, volumes, log, mesh, containment },
   paths: { links: { kind: "control" }, "links.json": { kind: "control" }, "links.ctl": { kind: "control" } },
   keys: { links: LINKS },
   home: ["links.d"],
-  async start(node, { folders, volumes, log }) {
+  async start(node, { folders, volumes, log, containment }) {
     let running: Links | undefined;
     async function loaded(): Promise<Links> {
       const { Links } = await load();
@@ -29,6 +30,7 @@ export const links = declareService({
         started: node.services.started,
         events: node.namespace.events,
         folders,
+        approveRecipe: (path, isFirstOnly) => containment.recipes.approve(path, isFirstOnly, node.call),
         report: (path, thrown) => log.failure("link", path, thrown),
         connect: () => ownClient(node, "links", node.users.owner),
         volumePlaces: () => volumes.volumes.served().flatMap((name) => volumes.placesOf(name)),

@@ -24,7 +24,9 @@ import type { FindOffers } from "./missing_modules.ts";
 import { storedFilesOnly } from "./stored_files_only.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import type { Mounted } from "./input_watches.ts";
-import { checkSameMachine, pathOnNode } from "./foreign_recipes.ts";
+import { pathOnNode } from "./path_on_node.ts";
+import type { LinkJudge } from "../containment/link_judge.ts";
+import type { RecipeApprovals } from "../containment/recipe_approvals.ts";
 import { pathInSnapshot } from "./path_in_snapshot.ts";
 import type { RefusedTexts } from "../../lib/saves/mod.ts";
 
@@ -46,6 +48,7 @@ export interface ComputedFilesOptions {
   refusedTexts(): Promise<RefusedTexts>;
   /** Where a volume is mounted. */
   placesOf(volume: string): string[];
+  readonly containment: { readonly links: LinkJudge; readonly recipes: RecipeApprovals };
   readonly statMode: () => StatMode;
   readonly checkRules: CheckRules;
   /** Throws EACCES where the caller is another node, and the exports do not let it compute with the file. */
@@ -104,6 +107,7 @@ const BESIDE = ["status", "status.json", "stats", "stats.json", "log"] as const;
 export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
   const { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, isClosed, closed } =
     options;
+  const { links, recipes } = options.containment;
   const folder = modulesFolder(home);
   let loading: Promise<Computing> | undefined;
   let loaded: Computing | undefined;
@@ -121,11 +125,12 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     const { Computing }: typeof import("./computing.ts") = await import(
       import.meta.resolve("./computing.ts")
     );
-    const granted = storedFilesOnly(inputsByRules(tree, checkRules, isClosed), root(), closed);
+    const stored = links.guard(tree, storedOf);
+    const granted = storedFilesOnly(inputsByRules(stored, checkRules, isClosed), root(), closed);
     const started = new Computing({
       home,
       modules: folder,
-      files: inputsByRules(withRecipes.server, checkRules, isClosed),
+      files: inputsByRules(guarded, checkRules, isClosed),
       granted,
       root: root(),
       isBeyond,
@@ -139,7 +144,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       refusedTexts: await options.refusedTexts(),
       checkInput,
       inputPath: (recipe, path) => pathOnNode(recipe, pathInSnapshot(recipe, path, placesOf)),
-      checkReach,
+      checkReach: (recipe, digest, input, paths) => recipes.check(recipe, digest, storedOf(input), paths),
       findOffers: (output, name) => findOffers(output, name),
       terms: await options.terms?.(),
     });
@@ -154,11 +159,11 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     return (inPaths ? pathComputed(inPaths) : withRecipes.outputOf(node)) as Output | undefined;
   }
 
-  /** A computed input comes from where its recipe is, or the file to which `/x` applies a pipeline. */
-  function checkReach(recipe: object, input: object, paths: Parameters<typeof checkSameMachine>[2]): void {
-    const inPaths = options.inPaths(input);
-    const target = inPaths && pathTarget(inPaths) || input;
-    checkSameMachine(recipe, withRecipes.recipeOf(target) ?? target, paths);
+  /** A computed file comes from where its recipe is, or the file to which `/x` applies a pipeline. */
+  function storedOf(node: object): object {
+    const inPaths = options.inPaths(node);
+    const target = inPaths && pathTarget(inPaths);
+    return target ? storedOf(target) : withRecipes.recipeOf(node) ?? node;
   }
 
   /** The rules for a recipe's own output are checked when the recipe is opened. */
@@ -186,6 +191,9 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     make: (recipe) => later(({ outputs }) => outputs.ofRecipe(recipe)),
   });
 
+  const guarded = links.guard(withRecipes.server, storedOf);
+  const isStored = (node: object) => withRecipes.outputOf(node) === undefined && !options.inPaths(node);
+
   const control: CtlFile = {
     command: async (line, call) => await (await computing()).command(line, call),
     text: () => "",
@@ -209,7 +217,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
   }
 
   return {
-    server: withLengths(withRecipes.server, options.statMode),
+    server: withLengths(recipes.watch(guarded, isStored), options.statMode),
     stored: withRecipes.stored,
     isComputed: (node) => withRecipes.outputOf(node) !== undefined,
     modules: besides(

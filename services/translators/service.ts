@@ -4,6 +4,7 @@ import { BUILT_IN_FOLDER } from "./built_in_modules.ts";
 import { computedFiles } from "./computed_files.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
+import { containment } from "../containment/service.ts";
 import { log } from "../base/log/service.ts";
 import { refused } from "../base/refused/service.ts";
 import { scheduler } from "../base/scheduler/service.ts";
@@ -17,11 +18,11 @@ const SETTINGS = z.strictObject({ stat: z.enum(["wait", "quick"]).optional() }).
 /** `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the tree. */
 export const translators = declareService({
   name: "translators",
-  needs: { volumes, log, refused, scheduler },
+  needs: { volumes, log, refused, scheduler, containment },
   paths: { translators: DESCRIPTION, x: { kind: "blocking", isReserved: true, isView: true } },
   keys: { computed: SETTINGS },
   home: ["translators", "cache", "grants.json"],
-  async start(node, { volumes: { placesOf }, log, refused, scheduler }) {
+  async start(node, { volumes: { placesOf }, log, refused, scheduler, containment }) {
     const { home, namespace, owned, call, servers, paths } = node;
     const modules = modulesFolder(home);
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
@@ -52,6 +53,7 @@ export const translators = declareService({
         return server !== undefined && paths.closedServers.has(server);
       },
       placesOf,
+      containment,
       onLimit,
       statMode: () => node.config.computed?.stat ?? "wait",
       pathOf: (node) => namespace.path(node as Node),

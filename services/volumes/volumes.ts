@@ -103,6 +103,7 @@ export class Volumes {
   readonly #presentPaths = new Map<string, (node: object) => (readonly string[])[]>();
   /** The volumes that have finished opening. */
   readonly #stores = new Map<string, VolumeStore>();
+  #isWrittenHere: ((store: VolumeStore, node: object) => boolean) | undefined;
   #isClosed = false;
 
   constructor(readonly options: VolumesOptions) {}
@@ -129,6 +130,17 @@ export class Volumes {
   /** Where a file of `past` is in the volume today, each path as its names. */
   presentPaths(name: string, node: object): (readonly string[])[] {
     return this.#presentPaths.get(name)?.(node) ?? [];
+  }
+
+  /** Whether an open volume takes changes from other replicas. */
+  isShared(name: string): boolean {
+    return this.#stores.get(name)?.isShared ?? false;
+  }
+
+  /** Whether this node wrote the present version of a file of an open volume. */
+  isWrittenHere(name: string, node: object): boolean {
+    const store = this.#stores.get(name);
+    return store !== undefined && this.#isWrittenHere!(store, node);
   }
 
   /** Serves a volume without opening it. Its first use opens it, and creates it if needed. */
@@ -320,7 +332,7 @@ export class Volumes {
     const { owned, retention, settings, onError, onRested, restMs, isDurableAtClunk } = this.options;
     // Loaded late, which saves a node without volumes some 15 MB.
     const { VolumeStore } = await loadVolumeState();
-    const { presentPaths, snapshots, Usage, volume, withDifferences }:
+    const { isWrittenHere, presentPaths, snapshots, Usage, volume, withDifferences }:
       typeof import("../../servers/volume/mod.ts") = await import(
         import.meta.resolve("../../servers/volume/mod.ts")
       );
@@ -357,6 +369,7 @@ export class Volumes {
     });
     const local = { annexes, rule };
     this.#presentPaths.set(name, presentPaths(store));
+    this.#isWrittenHere = isWrittenHere;
     this.#stores.set(name, store);
     await this.opening.emitAndWait(name, usage);
     return {

@@ -276,6 +276,15 @@ class Restorer {
       for (const [name, value] of wanted) this.#apply("xattr", { ino: now, name, value });
     }
     this.#attributes(row, before);
+    this.#restoreAuthor(now, before);
+  }
+
+  /** A node trusts the symlinks and recipes that it wrote, so restoring another node's must not make them its own. */
+  #restoreAuthor(ino: number, { mode, author }: NodeRow): void {
+    const { index } = this.#options;
+    if (index.node(ino)?.author === author) return;
+    const isRecipe = () => index.namesOf(ino).some(({ name }) => name.endsWith(".fn"));
+    if ((mode & S.IFMT) === S.IFLNK || isRecipe()) index.change(ino)!.author = author;
   }
 
   #attributes({ ino, ...row }: NodeRow, { mode, uid, gid, flags, atime, mtime }: NodeRow): void {

@@ -38,6 +38,7 @@ export class IndexReader implements Disposable {
   readonly #xattrs: StatementSync;
   readonly #meta: StatementSync;
   readonly #unsettled: StatementSync;
+  #namedCopy: StatementSync | undefined;
   #conflicts = { files: [] as readonly ConflictRow[], untilMs: 0 };
   readonly chunks: ChunkRows;
   readonly thin: ThinRows;
@@ -80,6 +81,12 @@ export class IndexReader implements Disposable {
     // The last renewal may have failed between COMMIT and BEGIN, for example at a bad sector.
     this.#db.exec(this.#db.isTransaction ? "COMMIT; BEGIN" : "BEGIN");
     this.applied = Number(this.meta("applied") ?? 0);
+  }
+
+  /** Whether the volume has met another replica. The key of a machine whose backup was restored here has no name. */
+  hasMetReplica(): boolean {
+    this.#namedCopy ??= this.#db.prepare("SELECT 1 FROM copy WHERE name IS NOT NULL LIMIT 1");
+    return this.#namedCopy.get() !== undefined;
   }
 
   nodeNames(mesh: MeshNames | undefined): Map<string, string> {

@@ -35,8 +35,9 @@ interopTest(
 
     await Deno.mkdir(`${top}/tree`);
     stack.use(
-      await startLux9(["mount", "-f", "--home", beta.home, `${top}/tree`], "mount with --contain-links"),
+      await startLux9(["mount", "-f", "--home", beta.home, `${top}/tree`], "is mounted"),
     );
+    await assert.rejects(Deno.stat(`${top}/tree/n/alpha/project/out`), Deno.errors.PermissionDenied);
 
     const written = stack.use(await Deno.create(`${top}/patient/written`));
     await written.write(new Uint8Array(1));

@@ -1,4 +1,13 @@
-import { type Entry, Errno, type FileServer, NineError, Qt, type RequestContext } from "../../9p/mod.ts";
+import { recover } from "../../lib/async/maybe_promise.ts";
+import {
+  type Entry,
+  Errno,
+  type FileServer,
+  NineError,
+  Qt,
+  reasonOf,
+  type RequestContext,
+} from "../../9p/mod.ts";
 import { errnoOf, ignoreErrno } from "../../os/mod.ts";
 import {
   ANY_DEPTH,
@@ -205,7 +214,10 @@ export async function step(
     }
     const path = pathOf(server, found);
     onLook(path);
-    const target = await server.readlink!(found, call);
+    const target = await recover(() => server.readlink!(found, call), (thrown) => {
+      // The link leads out of a place where other nodes write. Callers know a link that cannot be followed by ELOOP.
+      throw errnoOf(thrown) === Errno.EPERM ? new NineError("ELOOP", reasonOf(thrown)) : thrown;
+    });
     if (target.startsWith("/") || ++links > LINKS_MAX) {
       throw new NineError(
         "ELOOP",

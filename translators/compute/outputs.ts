@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import {
   Errno,
   errnoOf,
@@ -9,7 +10,7 @@ import {
   then,
 } from "../../9p/mod.ts";
 import { parsePipeline, type Stage } from "../pipeline/mod.ts";
-import { parseRecipe, type Recipe } from "../recipe/mod.ts";
+import { parseRecipe } from "../recipe/mod.ts";
 import type { Compute } from "./compute.ts";
 import { Attempts } from "./runs/attempts.ts";
 import { Dependents } from "./dependents.ts";
@@ -22,7 +23,7 @@ import { InputOutput, PathOutput } from "./pipeline_output.ts";
 import { RecipeOutput } from "./recipe_output.ts";
 import { HashCache } from "./inputs/hash_cache.ts";
 import type { Peers } from "./peers.ts";
-import { RecipeFile } from "./recipe_file.ts";
+import { type ParsedRecipe, RecipeFile } from "./recipe_file.ts";
 import { openStored, type StoredOptions } from "./inputs/stored_input.ts";
 import { Trees } from "./trees/trees.ts";
 import { UnseenNotes } from "./unseen_notes.ts";
@@ -56,9 +57,10 @@ export interface OutputsOptions {
   readonly outputName: (recipe: string) => string | undefined;
   /** Maps an absolute path in a recipe: a recipe in a snapshot reads its inputs from that snapshot, and one on another node from that node. */
   readonly inputPath?: (recipe: string, path: string) => string;
-  /** Throws EPERM where the recipe may not have that input, whoever asks. */
+  /** Throws EPERM where the recipe, whose text has that SHA-256, may not have that input, whoever asks. */
   readonly checkReach?: (
     recipe: object,
+    digest: string,
     input: object,
     paths: () => { recipe: string; input: string },
   ) => void;
@@ -83,7 +85,7 @@ export class Outputs {
   /** How long an open waits for the size, so that a quickly computed file behaves like an ordinary one. */
   readonly opening = new SharedTimeout(50);
   /** Recipes by the hash of their text. An error names the path, so its key includes the path too. */
-  readonly #parsed = new Map<string, { recipe: Recipe | NineError; bytes: number }>();
+  readonly #parsed = new Map<string, { recipe: ParsedRecipe | NineError; bytes: number }>();
   #parsedBytes = 0;
   readonly trees: Trees;
   readonly times: ChangeTimes;
@@ -189,13 +191,13 @@ export class Outputs {
   }
 
   /** The recipe in a file of that identity, if it has been parsed. */
-  parsedAs(identity: string): Recipe | undefined {
+  parsedAs(identity: string): ParsedRecipe | undefined {
     const parsed = this.#parsed.get(this.known.get(identity) ?? "")?.recipe;
     return parsed instanceof NineError ? undefined : parsed;
   }
 
   /** Parses a recipe file once. Errors are cached too. */
-  async parse(file: Input): Promise<Recipe> {
+  async parse(file: Input): Promise<ParsedRecipe> {
     const wrong = `${file.hash} ${file.path}`;
     const known = (this.#parsed.get(file.hash) ?? this.#parsed.get(wrong))?.recipe;
     if (known instanceof NineError) throw known;
@@ -203,7 +205,8 @@ export class Outputs {
     const bytes = (await file.whole())!;
     await file.verify();
     try {
-      const recipe = parseRecipe(bytes, file.path);
+      const digest = createHash("sha256").update(bytes).digest("hex");
+      const recipe = { ...parseRecipe(bytes, file.path), digest };
       this.#remember(file.hash, recipe, file.size + 1024);
       return recipe;
     } catch (thrown) {
@@ -213,7 +216,7 @@ export class Outputs {
     }
   }
 
-  #remember(key: string, recipe: Recipe | NineError, bytes: number): void {
+  #remember(key: string, recipe: ParsedRecipe | NineError, bytes: number): void {
     if (this.#parsed.has(key)) return;
     this.#parsed.set(key, { recipe, bytes });
     this.#parsedBytes += bytes;

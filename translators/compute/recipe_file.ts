@@ -17,7 +17,9 @@ const LOOKED_MAX = 10_000;
 /** How long a walk waits for a recipe that another node has to send, ms. */
 const WALK_MS_MAX = 500;
 
-export type ReadRecipe = Recipe & { readonly mtimeSec: number; readonly path: string };
+/** `digest` is the SHA-256 of its text. */
+export type ParsedRecipe = Recipe & { readonly digest: string };
+export type ReadRecipe = ParsedRecipe & { readonly mtimeSec: number; readonly path: string };
 
 /** The recipe at a node of the tree, as its outputs use it. */
 export class RecipeFile {
@@ -82,14 +84,19 @@ export class RecipeFile {
   }
 
   /** Throws if this recipe may not read that file or folder. */
-  checkReach(input: object): void {
+  checkReach(digest: string, input: object): void {
     const { files, checkReach } = this.outputs.options;
-    checkReach?.(this.node, input, () => ({ recipe: pathOf(files, this.node), input: pathOf(files, input) }));
+    checkReach?.(
+      this.node,
+      digest,
+      input,
+      () => ({ recipe: pathOf(files, this.node), input: pathOf(files, input) }),
+    );
   }
 
   /** A search for inputs, which adds the paths that it looks at to `depends`. */
   searchFor(
-    { path, stages, exclude }: ReadRecipe,
+    { path, stages, exclude, digest }: ReadRecipe,
     { call, asking, inputs }: Request,
   ): { search: Search; depends: string[] } {
     const { files, root, isBeyond, outputOf, targetOf } = this.outputs.options;
@@ -99,7 +106,7 @@ export class RecipeFile {
       server: files,
       root: root(),
       isBeyond,
-      checkInput: (node) => this.checkReach(node),
+      checkInput: (node) => this.checkReach(digest, node),
       isComputed: (node) => outputOf(node) !== undefined,
       sourceOf: (node) => targetOf?.(node) ?? node,
       exclusion,

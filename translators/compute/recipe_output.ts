@@ -70,7 +70,7 @@ export class RecipeOutput extends PipelineOutput {
       return then(found, (node) => {
         const inputPath = node && pathOf(files, node);
         if (!inputPath || isBeyond(inputPath)) return undefined;
-        file.checkReach(node);
+        file.checkReach(recipe.digest, node);
         const name = (from.startsWith("/") ? "/" : "") + partsOf(from).join("/");
         const cached = then(
           stepsOf(compute.library, recipe.stages, { names: [name], using: [] }),

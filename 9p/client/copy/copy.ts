@@ -4,6 +4,7 @@ import { type Qid, S } from "../../qid.ts";
 import type { Change } from "../../server/file_server.ts";
 import { splitPath } from "../path.ts";
 import type { Source } from "../writing.ts";
+import { checkCopiedLink } from "./copied_link.ts";
 import { dropInherited, keepAll } from "./keep.ts";
 import { besidePath, join, type Listed, listTree } from "./listed.ts";
 import { FIRST_BYTES, overwrite } from "./overwrite.ts";
@@ -33,6 +34,8 @@ export interface CopyOptions {
   readonly skipsExisting?: boolean;
   /** Each file is made durable by itself, before it counts as copied. */
   readonly durable?: boolean;
+  /** The source of the whole copy, if this is a part of it. Default: the source. */
+  readonly top?: string;
   /** Files that are copied at a time. */
   readonly concurrency?: number;
   readonly onProgress?: (progress: Readonly<CopyResult>, path: string) => void;
@@ -338,6 +341,15 @@ class Copy {
     }
     const { side } = this.target;
     const target = type === S.IFLNK ? await this.source.side.readlink(this.#from(below), signal) : undefined;
+    if (target !== undefined) {
+      const from = { side: this.source.side, path: this.#from(below) };
+      await checkCopiedLink(
+        from,
+        { side, path: this.#to(below) },
+        target,
+        this.options.top ?? this.source.path,
+      );
+    }
     await this.#named(this.#to(below), below, attr, async (path) => {
       await on(path, side.make(path, { mode: type | this.#modeOf(attr), rdev: attr.rdev, target }, signal));
       if (!this.#keeps || this.#keeps === "mode") return;

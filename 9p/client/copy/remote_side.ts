@@ -1,3 +1,5 @@
+import { askLinkFacts } from "../../link_facts.ts";
+import { realPath } from "../resolve.ts";
 import { DURABLE_XATTR } from "../../invalidation.ts";
 import { copiedMode } from "../../looks_computed.ts";
 import type { Attr } from "../../server/file_server.ts";
@@ -61,6 +63,11 @@ export function remoteSide(tree: Tree): CopySide {
       return new PieceSource(file, pieces(file, { size, signal }));
     },
     readlink: (path, signal) => tree.readlink(path, signal),
+    async linkFacts(path, follow, signal) {
+      await using file = await tree.walk(path, { follow }, signal);
+      return await askLinkFacts((name) => file.getxattr(name, signal));
+    },
+    realPath: (path) => realPath(tree.root, path),
     file: async (path, follow, signal) => new File(await tree.walk(path, { follow }, signal)),
     async freeBytes(path, signal) {
       // This and the next two are hints that many servers lack. The copy itself reports real errors.

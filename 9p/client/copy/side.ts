@@ -1,3 +1,4 @@
+import type { LinkFacts } from "../../link_facts.ts";
 import type { Identity } from "../../identity.ts";
 import { VIEW_CTIME_NSEC } from "../../invalidation.ts";
 import { S, type U64 } from "../../qid.ts";
@@ -108,6 +109,10 @@ export interface CopySide {
   /** A file's contents. Its bytes are read to the end, whatever `size` says. */
   source(path: string, size: number, signal?: AbortSignal): Promise<Source & AsyncDisposable>;
   readlink(path: string, signal?: AbortSignal): Promise<string>;
+  /** What a node knows about a link, or with `follow` about a directory. */
+  linkFacts?(path: string, follow: boolean, signal?: AbortSignal): Promise<LinkFacts | undefined>;
+  /** The path without links, for a side that has its own rules for following them. */
+  realPath?(path: string): Promise<string>;
   file(path: string, follow?: boolean, signal?: AbortSignal): Promise<CopyFile>;
   /** By how many bytes the file may surely grow; undefined where its server does not say. */
   freeBytes?(path: string, signal?: AbortSignal): Promise<number | undefined>;

@@ -62,6 +62,7 @@ export function classicVerbs(client: Client): Verbs {
       if (!isUnix) none("symbolic links");
       const { stat } = await client.rpc("Tstat", { fid }, signal);
       if (!(stat.mode & Dm.SYMLINK)) throw new NineError("EINVAL", "The file is not a symbolic link");
+      if (stat.extension === "") throw new NineError("EPERM", "The server withholds the target of the link");
       return stat.extension;
     },
     statfs: () => none("statfs"),

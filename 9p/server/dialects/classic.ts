@@ -22,7 +22,7 @@ import { checkNewName } from "./names.ts";
 import { noteWriter, statAsWritten } from "./own_writes.ts";
 import { attempt, recover } from "../../../lib/async/maybe_promise.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
-import { checkChangeOfTarget, orStale } from "./links.ts";
+import { checkChangeOfTarget, orStale, targetForStat } from "./links.ts";
 import { noteNewFile, noteOpening } from "./copied_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
@@ -157,7 +157,7 @@ function readOnly(): never {
 
 function targetOf(session: Session, fid: Fid, attr: Attr, request: SessionRequest): MaybePromise<string> {
   const wanted = session.dialect === "9P2000.u" && (attr.mode & S.IFMT) === S.IFLNK;
-  return wanted && session.server.readlink ? session.server.readlink(fid.node, request) : "";
+  return wanted ? targetForStat(session, fid.node, request) : "";
 }
 
 function typeOfPerm(perm: number): number {

@@ -10,7 +10,7 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { recover } from "../../../lib/async/maybe_promise.ts";
 import { NOBODY } from "../../principal.ts";
-import { follow, type Name } from "./links.ts";
+import { follow, type Name, targetForStat } from "./links.ts";
 import { isInTheWay, isSpecial } from "./special_files.ts";
 
 /** About what an entry takes; a list asks for as many as may fit, and the rest is asked for again. */
@@ -140,9 +140,11 @@ class Page {
   }
 
   #putLink(entry: Entry, link: unknown, attr: Attr): MaybePromise<boolean> {
-    const { server, dialect } = this.session;
-    if (dialect !== "9P2000") {
-      return then(server.readlink?.(link, this.request) ?? "", (target) => this.#put(entry, attr, target));
+    if (this.session.dialect !== "9P2000") {
+      return then(
+        targetForStat(this.session, link, this.request),
+        (target) => this.#put(entry, attr, target),
+      );
     }
     return follow(link, this.fid.root, this.request).then(
       (target) => this.#putOrSkip(entry, target.attr ?? attr, target.missing),

@@ -129,3 +129,11 @@ export function orStale<T>(act: () => MaybePromise<T>): MaybePromise<T> {
 function changed(): NineError {
   return new NineError("ESTALE", "The symbolic link or its target has just changed: try again");
 }
+
+/** The target for a stat of 9P2000.u. It is empty if the server withholds it, so that the link can still be listed and removed. */
+export function targetForStat({ server }: Session, link: unknown, request: Request): MaybePromise<string> {
+  return recover(() => server.readlink?.(link, request) ?? "", (thrown) => {
+    if (errnoOf(thrown) !== Errno.EPERM) throw thrown;
+    return "";
+  });
+}

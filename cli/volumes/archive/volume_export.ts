@@ -1,6 +1,7 @@
 import {
   Errno,
   errnoOf,
+  linkText,
   major,
   minor,
   NineError,
@@ -59,7 +60,7 @@ export async function exportTree(
       gname: nameOf(attr.gid),
       size: kind === "file" && first === undefined ? Number(attr.size) : 0,
       mtime: { sec: Number(attr.mtimeSec), nsec: Number(attr.mtimeNsec) },
-      target: first ?? (kind === "symlink" ? await file.readlink(signal) : ""),
+      target: first ?? (kind === "symlink" ? await linkText(file, signal) : ""),
       major: type === S.IFCHR || type === S.IFBLK ? major(attr.rdev) : 0,
       minor: type === S.IFCHR || type === S.IFBLK ? minor(attr.rdev) : 0,
       xattrs: first === undefined ? await xattrsOf(file) : new Map(),

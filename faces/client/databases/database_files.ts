@@ -51,6 +51,7 @@ export function withSuffix({ side, path }: CopyLocation, suffix: string): CopyLo
 export async function followLinks({ side, path }: CopyLocation): Promise<CopyLocation> {
   for (let links = 0; links < LINKS_MAX; links++) {
     if ((((await side.stat(path))?.mode ?? 0) & S.IFMT) !== S.IFLNK) break;
+    if (side.realPath) return { side, path: await side.realPath(path) };
     const target = await side.readlink(path);
     path = target.startsWith("/") ? target : joinPath(path, "..", target);
   }

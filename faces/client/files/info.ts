@@ -1,6 +1,6 @@
 import { type Attr, type RemoteFile, S, type Tree } from "../../../9p/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
-import { looksComputed } from "../../../9p/client_only.ts";
+import { linkText, looksComputed } from "../../../9p/client_only.ts";
 import { coarseRacyMs, isCoarse } from "../../../lib/time/racy_times.ts";
 
 export interface FileInfo {
@@ -72,7 +72,7 @@ export async function describe(path: string, file: RemoteFile): Promise<FileInfo
   try {
     const info = infoOf(path, await file.getattr());
     return info.type === "symlink"
-      ? { ...info, target: await ignoreErrno(["EACCES"], file.readlink()) }
+      ? { ...info, target: await ignoreErrno(["EACCES"], linkText(file)) }
       : info;
   } finally {
     file.letGo();

@@ -1,4 +1,5 @@
 import {
+  checkCopiedLink,
   Errno,
   errnoOf,
   moveTree,
@@ -178,15 +179,25 @@ async function replacing(
 }
 
 /** Unlike `copyTree`, this leaves out unfinished uploads, can skip a directory's contents, and refuses the endless log. */
-async function copyEntry(tree: Tree, source: FileInfo, to: string, shallow = false): Promise<void> {
-  if (source.target !== undefined) return await tree.symlink(source.target, to);
+async function copyEntry(
+  tree: Tree,
+  source: FileInfo,
+  to: string,
+  shallow = false,
+  top = source.path,
+): Promise<void> {
+  if (source.target !== undefined) {
+    const side = remoteSide(tree);
+    await checkCopiedLink({ side, path: source.path }, { side, path: to }, source.target, top);
+    return await tree.symlink(source.target, to);
+  }
   if (source.path === "/log/events") {
     throw new NineError("EINVAL", "/log/events has no end, so it cannot be copied");
   }
   const mode = source.mode & 0o777;
   if (source.type === "directory") {
     await tree.mkdir(to, mode | 0o700);
-    if (!shallow) await copyChildren(tree, source.path, to);
+    if (!shallow) await copyChildren(tree, source.path, to, top);
   } else {
     await using from = await tree.open(checkRegular(source).path);
     await using file = await tree.create(to, mode | 0o200, O.WRONLY);
@@ -203,11 +214,11 @@ async function copyEntry(tree: Tree, source: FileInfo, to: string, shallow = fal
   );
 }
 
-function copyChildren(tree: Tree, from: string, to: string): Promise<void> {
+function copyChildren(tree: Tree, from: string, to: string, top: string): Promise<void> {
   return eachChild(tree, from, async (name, names) => {
     // The copy of a recipe makes its output again.
     if (isPartName(name) || names.has(`${name}.fn`) && await isOutput(tree, childPath(from, name))) return;
-    await copyEntry(tree, await stat(tree, childPath(from, name), false), childPath(to, name));
+    await copyEntry(tree, await stat(tree, childPath(from, name), false), childPath(to, name), false, top);
   });
 }
 

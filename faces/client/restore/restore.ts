@@ -1,4 +1,4 @@
-import { O } from "../../../9p/mod.ts";
+import { LINK_XATTR, O, remoteSide } from "../../../9p/mod.ts";
 import { COMPANIONS, HEAD_BYTES, isHot } from "../../../state/store/sqlite_files.ts";
 import { historyOf, RESTORE_POINTS } from "../history/mod.ts";
 import { isWithin, NineError, reasonOf } from "../../../os/mod.ts";
@@ -123,12 +123,21 @@ export async function replace(files: Files, path: string, source: FileInfo, base
 }
 
 export async function create(files: Files, path: string, source: FileInfo): Promise<void> {
-  if (source.target !== undefined) return await files.tree.symlink(source.target, path);
+  if (source.target !== undefined) return await createLink(files, path, source.path, source.target);
   const { info } = await files.copy(source.path, path, { shallow: true });
   if (info.mode !== source.mode) await files.change(path, { mode: source.mode });
   if (info.owner === source.owner && info.group === source.group) return;
   // Only the node's owner may give a file away.
   await files.tree.setattr(path, { uid: source.owner, gid: source.group }).catch(() => {});
+}
+
+/** Another node's link comes back as contained as it was. */
+async function createLink({ tree }: Files, path: string, source: string, target: string): Promise<void> {
+  const facts = target.startsWith("/") ? await remoteSide(tree).linkFacts!(source, false) : undefined;
+  await tree.symlink(target, path);
+  if (facts?.depth === undefined) return;
+  await using link = await tree.walk(path);
+  await link.setxattr(LINK_XATTR, null);
 }
 
 /** The condition under which a file is still what `base` shows. */

@@ -9,18 +9,22 @@ import {
   S,
 } from "../../../9p/mod.ts";
 import { RENAME_NOREPLACE } from "../../../os/libc/mod.ts";
-import { checkContained } from "../contained_links.ts";
+import { readContainedLink } from "../contained_links.ts";
 import { type FileSystem, type Operations, stale } from "../file_system.ts";
 import type { Dentry, Inode } from "../inodes.ts";
 import { abi } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
 import { LAG_SEC } from "../lag/recent_opens.ts";
+import type { SessionOptions } from "../session.ts";
 import { creationOf, handOver } from "./creation.ts";
 
 const MISSING = new NineError("ENOENT", "The directory has no such name");
 
 /** Finding, making, moving and removing names. */
-export function nameOperations(fs: FileSystem, { mayLag = false, containsLinks = false } = {}): Operations {
+export function nameOperations(
+  fs: FileSystem,
+  { mayLag = false, containsLinks }: Pick<SessionOptions, "mayLag" | "containsLinks"> = {},
+): Operations {
   const { server, inodes } = fs;
 
   async function make(
@@ -153,11 +157,11 @@ export function nameOperations(fs: FileSystem, { mayLag = false, containsLinks =
       return make(request, dir, name, S.IFLNK | 0o777, { target });
     },
     async READLINK(request, inode) {
-      const target = await fs.through(inode, undefined, async (node) => {
-        const target = await server.readlink(node, request);
-        if (containsLinks) checkContained(server, node, target, fs.rootPath.split("/").length - 1);
-        return target;
-      });
+      const target = await fs.through(
+        inode,
+        undefined,
+        (node) => readContainedLink(fs, node, request, containsLinks),
+      );
       return (out) => out.data(bytesOfPath(target));
     },
     async LINK(request, dir) {
