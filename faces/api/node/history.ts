@@ -87,7 +87,7 @@ export function historyRoutes(api: Api): void {
   });
   api.openapi(DIFF, async (c) => {
     const { from, to } = c.req.valid("query");
-    const { compare } = await load("restore");
+    const { compare } = await load("client/restore");
     const found = await compare(c.env.caller.files, from, to, c.req.raw.signal);
     const differences = found.map(({ path, from, to }): z.infer<typeof Difference> => ({
       kind: !from ? "added" : !to ? "removed" : "changed",
@@ -97,7 +97,7 @@ export function historyRoutes(api: Api): void {
     return c.json({ differences }, 200);
   });
   api.openapi(RESTORE, async (c) => {
-    const { restoreVersion } = await load("restore");
+    const { restoreVersion } = await load("client/restore");
     return c.json(await restoreVersion(c.env.caller, c.req.valid("json")), 200);
   });
 }

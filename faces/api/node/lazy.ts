@@ -5,7 +5,7 @@ interface Parts {
   "client/history": typeof import("../../client/history/mod.ts");
   "client/invitation": typeof import("../../client/invitation/mod.ts");
   "client/modules": typeof import("../../client/modules/mod.ts");
-  "restore": typeof import("../../client/restore/mod.ts");
+  "client/restore": typeof import("../../client/restore/mod.ts");
   "run": typeof import("../../run/mod.ts");
 }
 

@@ -156,7 +156,7 @@ export function recoveryRoutes(api: Api): void {
     return c.json(await restorePointsOf(c.env.caller.files.tree, path, cursor), 200);
   });
   api.openapi(RESTORE, async (c) => {
-    const { restoreItems } = await load("restore");
+    const { restoreItems } = await load("client/restore");
     const { caller } = c.env;
     const response = await slowJson(restoreItems(caller, c.req.valid("json")), async (thrown) => ({
       counts: { create: 0, replace: 0, remove: 0, kept: 0, skipped: 0 },

@@ -93,7 +93,7 @@ export function snapshotRoutes(api: Api): void {
     const { checkSnapshotContents } = await load("client/history");
     await checkSnapshotContents(tree, volume, name, `/${insideOf(path, (await volumeOf(tree, volume)).at)}`);
     const { before, inside } = await restoreSnapshot(tree, volume, name, path);
-    const { removeLostSince } = await load("restore");
+    const { removeLostSince } = await load("client/restore");
     const lost = await removeLostSince(c.env.caller.files, volume, before, `/${inside}`);
     return c.json({ undo: before, notRestored: lost.size > 0 ? [...lost] : undefined }, 200);
   });
