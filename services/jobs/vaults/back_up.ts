@@ -98,17 +98,11 @@ export async function backUp(
 async function planVault(
   ui: FrontEnd,
   tree: Tree,
-  { volume, entry }: Source,
+  { volume }: Source,
   vault: VaultAndKey["vault"],
   { newKey, compress }: BackupOptions,
 ): Promise<VaultPlan> {
   const plan = await askVaults<VaultPlan>(ui, tree, { do: "plan", volume, vault, isNewKey: newKey });
-  if (entry && !plan.takesSource) {
-    throw new Exit(
-      "failed",
-      "The node runs a version without backup folders: restart it with lux9 down && lux9 up --detach",
-    );
-  }
   if (plan.isEmpty && vault.path !== undefined) {
     await checkSpace(ui, tree, { volume, vault: vault.path, compresses: compress });
   }
