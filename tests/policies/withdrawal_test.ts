@@ -96,7 +96,7 @@ interopTest("a right is taken back on a full disk", missing, async (t) => {
 
   await t.step("by a policy, and of a translator", async () => {
     fill();
-    await here.writeFile("/policies/b.yaml", "rules: [{deny: read, who: 'node:beta', path: /data/b}]");
+    await here.writeFile("/policies/b.yaml", "rules: [{deny: read, who: everyone, path: /data/b}]");
     assert.deepEqual([await reads("b"), await reads("c")], [false, true]);
     fill();
     grants().set(hash, []);
