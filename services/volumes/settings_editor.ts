@@ -13,10 +13,10 @@ import type { Volumes } from "./volumes.ts";
 import { localIn } from "./edits.ts";
 
 export interface SettingsEditorOptions {
-  readonly configuration: Pick<Configuration, "edit" | "parse">;
+  readonly configuration: Pick<Configuration, "edit" | "parse" | "home">;
   readonly volumes: Pick<Volumes, "store">;
   /** The configuration that the volumes run with. */
-  running(): Pick<Config, "subscriptions" | "volumes">;
+  running(): Pick<Config, "subscriptions" | "volumes" | "export">;
 }
 
 /** Writes to lux9.yaml the changes that commands make to the settings of a volume. */
