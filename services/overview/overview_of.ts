@@ -131,6 +131,8 @@ function deadDenialLines({ deadDenials = [] }: Facts): Line[] {
       others.length > 0 ? `, and ${others.length} more` : ""
     }: ${first}`,
     command: "lux9 policy test",
+    // It fails the check, but keeps no change from arriving.
+    isSent: true,
   }));
 }
 

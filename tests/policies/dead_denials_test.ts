@@ -1,5 +1,6 @@
 /** A deny rule that cannot work is refused when it is saved, and fails the node's check if it is stored already. */
 import assert from "node:assert/strict";
+import { unsentStages } from "../../services/overview/outcomes.ts";
 import { meshOf, ruledNode, tempFolder } from "./ruled_node.ts";
 
 const MESH = meshOf({ alpha: "admin", beta: "member", gamma: "reader", delta: "member" }, {
@@ -78,6 +79,7 @@ Deno.test("a stored policy with such a denial stays in force, and fails the chec
   await node.owner.writeFile("/data/f", "secret");
   await assert.rejects((await node.as("eve")).readFile("/data/f"));
   assert.match((await problems())[0].text, /protects nothing: \/policies\/p.yaml:1:9: beta is a node/);
+  assert.deepEqual(unsentStages({ lines: await problems() }, { done: new Set(), failed: new Set() }), []);
   await node.rule({ deny: "read", who: ["eve", "node:beta"], path: "/data/f" });
   assert.deepEqual(await problems(), []);
 });
