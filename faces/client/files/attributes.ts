@@ -50,6 +50,11 @@ export async function dropInheritedAccess(tree: Tree, path: string): Promise<voi
   if (names?.includes(ACCESS_LIST)) await file.setxattr(ACCESS_LIST, null);
 }
 
+export async function hasAccessList(tree: Tree, path: string): Promise<boolean> {
+  await using file = await tree.walk(path);
+  return (await ignoreErrno(["EOPNOTSUPP", "EACCES"], file.listxattr()))?.includes(ACCESS_LIST) ?? false;
+}
+
 export function timestampOf(time: Date): Timestamp {
   const sec = Math.floor(time.getTime() / 1000);
   return { sec, nsec: (time.getTime() - sec * 1000) * 1e6 };

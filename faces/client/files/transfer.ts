@@ -17,6 +17,7 @@ import { copyAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { syncFile, syncName, syncTree } from "../../../9p/client/copy/mod.ts";
 import { childPath, type FileInfo, find, stat } from "./info.ts";
+import { keepRestriction } from "./keep_restriction.ts";
 import { checkRegular } from "./open_file.ts";
 import { isPartName, Part, type PartJournal } from "./part.ts";
 import { eachChild, removeAll } from "./remove.ts";
@@ -41,7 +42,7 @@ export function move(
   return inTurn(to, async () => {
     const source = await stat(tree, from, false);
     const old = await checkTransfer(tree, source, to, options);
-    const renamed = replacing(tree, source, old, () => tree.rename(from, to)).then(() => true);
+    const renamed = replacing(tree, source, old, from, () => tree.rename(from, to)).then(() => true);
     if (!await ignoreErrno(["EXDEV"], renamed)) await moveAcross(tree, journal, source, to, options);
     const info = await stat(tree, to, false);
     // Many clients upload under a temporary name, and then move the file.
@@ -68,7 +69,7 @@ async function moveAcross(
     onLost: (path, what, reason) => lost ||= `${path} would lose ${what}: ${reason}`,
     async onArrived() {
       const old = await checkTransfer(tree, source, to, { overwrite });
-      await replacing(tree, source, old, () => part.commit(to));
+      await replacing(tree, source, old, part.path, () => part.commit(to));
     },
   }).catch(async (thrown) => {
     if (!part.isCommitted) throw thrown;
@@ -103,7 +104,7 @@ export async function copy(
   await copyEntry(tree, source, part.path, options.shallow);
   return await inTurn(to, async () => {
     const old = await checkTransfer(tree, source, to, options);
-    await replacing(tree, source, old, () => part.commit(to));
+    await replacing(tree, source, old, part.path, () => part.commit(to));
     const info = await stat(tree, to, false);
     if (!isAgreed(to)) await (info.type === "directory" ? syncTree : syncFile)(tree, to);
     return { info, created: !old };
@@ -163,9 +164,13 @@ async function replacing(
   tree: Tree,
   source: FileInfo,
   old: FileInfo | undefined,
+  arriving: string,
   put: () => Promise<void>,
 ): Promise<void> {
-  if (!old || old.type !== "directory" && source.type !== "directory") return await put();
+  if (!old) return await put();
+  if (old.type !== "directory" && source.type !== "directory") {
+    return await keepRestriction(tree, arriving, old, put);
+  }
   // Not a hidden name: after a crash its user has to find it.
   const aside = childPath(splitPath(old.path).dir, `replaced-${crypto.randomUUID()}`);
   await tree.rename(old.path, aside);

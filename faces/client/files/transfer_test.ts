@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { served } from "../../../9p/client/testing/served.ts";
 import { folders } from "../../../9p/client/copy/testing/folders.ts";
 import { type FileServer, Tree } from "../../../9p/mod.ts";
-import { move } from "./transfer.ts";
+import { copy, move } from "./transfer.ts";
 
 Deno.test("repeating a move that failed halfway does not replace the copy with the remains", async () => {
   await using both = await folders();
@@ -38,4 +38,22 @@ Deno.test("a session with scopes moves a folder between stores, but not into its
   await move(tree, undefined, "/top/sub/dir", "/mem/moved", {});
   assert.equal(await tree.readText("/mem/moved/file"), "text");
   await assert.rejects(tree.stat("/top/sub/dir"), { code: "ENOENT" });
+});
+
+Deno.test("a file that replaces another by a move or a copy is open to no more users", async () => {
+  await using both = await folders();
+  await using service = await served(both.ns.server as FileServer);
+  await using tree = await Tree.dial(service.address, { uname: "owner" });
+  for (const transfer of [move, copy]) {
+    for (const from of ["/top/sub/new", "/mem/new"]) {
+      for (const [old, given, wanted] of [[0o600, 0o644, 0o600], [0o644, 0o700, 0o700]]) {
+        for (const [path, mode] of [["/top/sub/file", old], [from, given]] as const) {
+          await tree.writeFile(path, new Uint8Array(1));
+          await tree.setattr(path, { mode });
+        }
+        const { info } = await transfer(tree, undefined, from, "/top/sub/file", { overwrite: true });
+        assert.equal(info.mode, wanted);
+      }
+    }
+  }
 });
