@@ -29,6 +29,12 @@ export const ACCESS_XATTR = "lux9.access";
 /** Equal for two files of a node's tree if they lie in one mount, such as a served folder or a volume. It is in no list. */
 export const MOUNT_XATTR = "lux9.mount";
 
+/**
+ * Words that stand for what feeds a file's path: its mounts, its volume, and a directory's counterparts in synced folders. They
+ * outlast saves and restarts. It is in no list.
+ */
+export const SOURCE_XATTR = "lux9.source";
+
 /** No message is longer. */
 export const MESSAGE_BYTES_MAX = 64 * 1024;
 

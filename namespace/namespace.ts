@@ -105,6 +105,11 @@ export class Namespace {
     this.server = auditor ? audited(server, this.#tree, this.#guard, auditor) : server;
   }
 
+  /** Sets who answers `SOURCE_XATTR`. */
+  markSources(marks: MountTree["sourceMarks"]): void {
+    this.#tree.sourceMarks = marks;
+  }
+
   /** Puts a policy in force, in place of the last one. */
   enforce(policy: Policy): void {
     this.#positions.enforce(policy);

@@ -89,7 +89,10 @@ export function scoped(
   const list: NonNullable<Server["list"]> = (dir, handle, cookie, max, withAttr, call) => {
     const { scopes } = call.user;
     const page = (from: typeof cookie) => server.list!(dir, handle, from, max, withAttr, call);
-    if (!scopes || Math.max(accessTo(scopes, dir), commonAccess(dir)) >= Access.READ) return page(cookie);
+    if (!scopes || commonAccess(dir) >= Access.READ) return page(cookie);
+    if (accessTo(scopes, dir) >= Access.READ && !scopes.some((scope) => scope.skipsHidden)) {
+      return page(cookie);
+    }
     return filteredPage(cookie, page, ({ name }) => {
       const mounted = dir.point?.children.get(name)?.node;
       return (mounted ? accessTo(scopes, mounted) : accessTo(scopes, dir, name)) > Access.NONE;

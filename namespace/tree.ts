@@ -37,6 +37,9 @@ export class MountTree {
   /** The store name for files that only this tree has. It is random, as a restart may reuse their numbers. */
   readonly #store = crypto.randomUUID();
 
+  /** Gives the words of `SOURCE_XATTR`. Only the node knows what its mounts stand for. */
+  sourceMarks: (path: string, isDirectory: boolean) => Promise<string[]> = () => Promise.resolve([]);
+
   constructor(readonly owner: Owner) {}
 
   /** The node at an absolute path. */

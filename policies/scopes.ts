@@ -1,7 +1,7 @@
 import { isWithin } from "../os/mod.ts";
 import type { Export } from "./exported.ts";
 
-type Scopes = readonly Pick<Export, "path" | "write">[];
+type Scopes = readonly (Pick<Export, "path" | "write"> & { readonly skipsHidden?: boolean })[];
 
 /** The access that scopes give to a file. Each level includes the lower ones. `PASS` is for directories that lead to a scope. */
 export const Access = { NONE: 0, PASS: 1, READ: 2, WRITE: 3 } as const;
@@ -10,6 +10,7 @@ export const Access = { NONE: 0, PASS: 1, READ: 2, WRITE: 3 } as const;
 export function accessAt(scopes: Scopes, path: string): number {
   let access: number = Access.NONE;
   for (const scope of scopes) {
+    if (scope.skipsHidden && isWithin(path, scope.path) && path.includes("/.", scope.path.length)) continue;
     if (isWithin(path, scope.path)) access = Math.max(access, scope.write ? Access.WRITE : Access.READ);
     else if (isWithin(scope.path, path)) access = Math.max(access, Access.PASS);
   }

@@ -12,4 +12,11 @@ export { canWrite, O, pathOfText, Qt, S } from "../qid.ts";
 export { plainAttr, then } from "../server/file_server.ts";
 export { LockTable, LockType } from "../server/locks/lock_table.ts";
 export { qidType } from "../server/modes.ts";
-export { ACCESS_XATTR, answerSeek, checkListable, MOUNT_XATTR, UPTIME_XATTR } from "../xattrs.ts";
+export {
+  ACCESS_XATTR,
+  answerSeek,
+  checkListable,
+  MOUNT_XATTR,
+  SOURCE_XATTR,
+  UPTIME_XATTR,
+} from "../xattrs.ts";

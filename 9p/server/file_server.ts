@@ -31,7 +31,10 @@ export interface Export {
 }
 
 /** A part of the tree that a session may read and, with `write`, change. */
-export type Scope = Pick<Export, "path" | "write">;
+export type Scope = Pick<Export, "path" | "write"> & {
+  /** It leaves out the names below `path` that begin with a dot. */
+  readonly skipsHidden?: boolean;
+};
 
 /** The user on whose behalf a request runs. */
 export interface User {

@@ -1,4 +1,6 @@
 import type { Tree } from "../../9p/mod.ts";
+import { SOURCE_XATTR } from "../../9p/interface/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import type { Token } from "./tokens.ts";
 
 /**
@@ -14,7 +16,18 @@ export async function folderMark(tree: Tree, path: string): Promise<string | und
   return `${btimeSec}.${btimeNsec} ${(await file.identity())?.file ?? ""}`;
 }
 
-/** Whether a link's path has the folder that was shared, or still a file. Links of earlier releases record neither. */
+/** The marks of what feeds a path. A node of the previous release has none. */
+export async function sourceMarks(tree: Tree, path: string): Promise<string[]> {
+  await using file = await tree.walk(path);
+  const value = await ignoreErrno(["ENODATA", "EOPNOTSUPP"], file.getxattr(SOURCE_XATTR));
+  return value?.length ? new TextDecoder().decode(value).split(" ") : [];
+}
+
+/** Whether a link's path has the folder that was shared, or still a file, from the same sources. Links of earlier releases record neither. */
 export async function hasItsTarget(tree: Tree, { scopes, target }: Token): Promise<boolean> {
-  return !target || await folderMark(tree, scopes![0].path) === target.folder;
+  if (!target) return true;
+  const { path } = scopes![0];
+  if (await folderMark(tree, path) !== target.folder) return false;
+  const now = await sourceMarks(tree, path);
+  return (target.sources ?? []).every((mark) => now.includes(mark));
 }

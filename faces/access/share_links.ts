@@ -1,7 +1,7 @@
 import { namesOf, NineError, O, S, type Tree } from "../../9p/mod.ts";
 import { ignoreErrno, isWithin } from "../../os/mod.ts";
 import { AUTOMERGE_SUFFIX, lineageOf, type LinkedDocuments, type Token, Tokens } from "./tokens.ts";
-import { folderMark, hasItsTarget } from "./folder_mark.ts";
+import { folderMark, hasItsTarget, sourceMarks } from "./folder_mark.ts";
 import { within } from "../../lib/async/pause.ts";
 
 /** A share link as its maker sees it. */
@@ -61,7 +61,9 @@ export class ShareLinks {
       throw new NineError("EACCES", `${path} is in no scope of the token, so the token cannot share it`);
     }
     await checkShareable(tree, path);
-    const target = documents ? undefined : { folder: await folderMark(tree, path) };
+    const target = documents
+      ? undefined
+      : { folder: await folderMark(tree, path), sources: await sourceMarks(tree, path) };
     const lineage = maker && lineageOf(maker);
     const all = this.tokens.list();
     const ended = all.filter((link) => !this.tokens.works(link));

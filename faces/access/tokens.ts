@@ -38,8 +38,8 @@ export interface NewToken extends Grant {
   readonly browser?: string;
   /** Of a ticket: only a process of this user on this machine may use it. */
   readonly uid?: number;
-  /** Of a share link. `folder` is the mark of its folder, and is absent for a file. */
-  readonly target?: { readonly folder?: string };
+  /** Of a share link. `folder` is the mark of its folder, and is absent for a file. `sources` are the marks of what fed its path. */
+  readonly target?: { readonly folder?: string; readonly sources?: readonly string[] };
   /** Of a link to a folder: it also shows the names that begin with a dot. */
   readonly hidden?: boolean;
   /** Of a link for Automerge clients. */

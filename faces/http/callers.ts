@@ -60,7 +60,12 @@ export class Callers {
     const ending = new AbortController();
     const { user = this.owner, scopes, id: tokenId } = token;
     const isOwner = token.user === undefined && !scopes;
-    const grant = { user: token.user, scopes };
+    // The node itself must keep hidden files from a share link, since a recipe reads its inputs there.
+    const skipsHidden = token.kind === "link" && !token.documents && !token.hidden;
+    const grant = {
+      user: token.user,
+      scopes: skipsHidden ? scopes?.map((scope) => ({ ...scope, skipsHidden })) : scopes,
+    };
     const caller = this.connect(grant)
       .then((files) => ({ user, grant, scopes, token, tokenId, isOwner, files, ended: ending.signal }));
     const client = caller.then(({ files }) => files.tree.client);

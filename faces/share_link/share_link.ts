@@ -27,7 +27,7 @@ async function answer(c: Context<FaceEnv>): Promise<Response> {
   const shared = namesOf(scopes![0].path);
   const isFolder = await isPlainFolder(c, shared);
   if (!await hasItsTarget(files.tree, token)) {
-    throw new NineError("ENOENT", "The link was for another folder");
+    throw new NineError("ENOENT", "The link was for another file or folder");
   }
   const isShown = (name: string) => token.hidden === true || !name.startsWith(".");
   if (isFolder && !below.every(isShown)) throw new NineError("ENOENT", "The link leaves out hidden files");
@@ -41,20 +41,27 @@ async function answer(c: Context<FaceEnv>): Promise<Response> {
     if (c.req.query("thumbnail") !== undefined) return await sendThumbnail(c.req.raw, files, path);
     return await sendFile(c.req.raw, files, path, c.req.query("download") !== undefined);
   }
-  if (c.req.query("zip") !== undefined) return await sendZip(files, path, { isShown });
+  if (c.req.query("zip") !== undefined) {
+    return await sendZip(files, path, { isShown: (info) => isListed(info) && isShown(info.name) });
+  }
   const { entries, next } = await files.list(path, { sort: "name", cursor: c.req.query("after"), isShown });
   return await c.html(
     listingPage({
       top: `${c.env.base}/link/${secret}`,
       name: shared.at(-1)!,
       below,
-      entries: entries.filter(({ type }: FileInfo) => type === "file" || type === "directory"),
+      entries: entries.filter(isListed),
       next,
       expires: token.expires!,
     }),
     200,
     { "content-security-policy": LISTING_POLICY, "x-robots-tag": "noindex" },
   );
+}
+
+/** A symlink's target is a path that the maker has not shared. */
+function isListed({ type }: FileInfo): boolean {
+  return type === "file" || type === "directory";
 }
 
 const LISTING_POLICY =

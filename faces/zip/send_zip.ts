@@ -15,8 +15,8 @@ const underWay = new WeakMap<Files, number>();
 interface Selection {
   /** Only these names of the top folder. */
   readonly names?: readonly string[];
-  /** The archive says nothing of other names, at any depth. */
-  readonly isShown?: (name: string) => boolean;
+  /** The archive says nothing of other entries, at any depth. */
+  readonly isShown?: (info: FileInfo) => boolean;
 }
 
 /** Answers with the folder at `path`, or with a selection of it. The archive has one folder at its top. */
@@ -70,7 +70,7 @@ async function* entries(
     });
     if (type === "directory") {
       yield { ...described(S.IFDIR, "/"), contents: new Uint8Array() };
-      for await (const child of inside(info)) if (isShown(child.name)) yield* entry(child);
+      for await (const child of inside(info)) if (isShown(child)) yield* entry(child);
     } else if (target !== undefined) {
       yield { ...described(S.IFLNK), contents: new TextEncoder().encode(target) };
     } else {

@@ -5,6 +5,7 @@ import {
   MESSAGES_XATTR,
   NineError,
   plainStatfs,
+  Qt,
   type RequestContext,
   then,
   WATCHED_XATTR,
@@ -19,7 +20,7 @@ import type { MountTree } from "../tree.ts";
 import type { UnionWrites } from "./union_writes.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { type Handle, innerHandle } from "../handle.ts";
-import { ACCESS_XATTR, MOUNT_XATTR } from "../../9p/interface/mod.ts";
+import { ACCESS_XATTR, MOUNT_XATTR, SOURCE_XATTR } from "../../9p/interface/mod.ts";
 
 /** Reads and changes the attributes of files, including the extended ones that the tree itself provides. */
 export function attributeOperations(
@@ -76,6 +77,10 @@ export function attributeOperations(
     getxattr: (node, name, call) => {
       if (name === IDENTITY_XATTR) return tree.identity(node, call);
       if (name === MOUNT_XATTR) return tree.mountOf(node, call);
+      if (name === SOURCE_XATTR) {
+        return tree.sourceMarks(tree.path(node), (tree.qid(node).type & Qt.DIR) !== 0)
+          .then((marks) => new TextEncoder().encode(marks.join(" ")));
+      }
       if (name === WATCHED_XATTR) return reports.watched(node, call);
       if (name === ACCESS_XATTR) {
         return then(guard.access(node, call), (bits) => new TextEncoder().encode(`${bits}`));

@@ -30,7 +30,7 @@ export { mountedIn, unmountedIn, withMount } from "./edits/mounts.ts";
 export { retentionIn, retentionOf, undeclaredIn } from "./edits/retention.ts";
 export { serverIn, serverRemovedIn } from "./edits/servers.ts";
 export { subscriptionSetIn, unsharedIn, unsubscribedIn } from "./edits/subscriptions.ts";
-export { withoutExportsOfVolume } from "./ended_exports.ts";
+export { sourcesAt, withoutExportsOfVolume } from "./ended_exports.ts";
 export { restoredRights, shareLine } from "./restored_rights.ts";
 export { type Generation, Generations } from "./generations.ts";
 export { type HttpListen, type HttpTls, parseHttpListen } from "./schema/http_listen.ts";

@@ -18,6 +18,7 @@ import {
   type U64,
   WATCHED_XATTR,
 } from "../../9p/mod.ts";
+import { SOURCE_XATTR } from "../../9p/interface/mod.ts";
 import {
   type Computed,
   computedPath,
@@ -379,6 +380,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
         return name === HIDING_XATTR ? hiding(node, call) : inner.getxattr!(node, name, call);
       }
       checkMember(node, "read", call);
+      if (name === SOURCE_XATTR) return inner.getxattr!(node.recipe, name, call);
       if (name === WATCHED_XATTR && call.user.standing === "owner") options.onWatch?.(node.computed);
       return explained(node.computed, name, { name: nameOf(node), qidPath: qidOf(node).path }, call);
     },

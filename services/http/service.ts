@@ -1,5 +1,5 @@
 import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "../../node/config/mod.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import { httpFolder, socketOf } from "../../node/home/mod.ts";
 import { type RunningHttp, startHttp } from "./mod.ts";
 import { addRemark, listChanges, withFlags, without } from "../../node/service/changes.ts";
@@ -10,6 +10,12 @@ import { users } from "../base/users/service.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { hasAddress, missingAddressText, waitingText } from "../../lib/io/own_address.ts";
+import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import { folders } from "../folders/service.ts";
+import { volumes } from "../volumes/service.ts";
+
+const loadMarks = (): Promise<typeof import("./source_marks.ts")> =>
+  import(import.meta.resolve("./source_marks.ts"));
 
 /** Any free port, so that it cannot take one that another node or a later setting needs. */
 const LOOPBACK = "127.0.0.1:0";
@@ -21,11 +27,24 @@ const USAGE = "http loopback";
  */
 export const http = declareService({
   name: "http",
-  needs: { listeners, outbound, users },
+  needs: { folders, listeners, outbound, users, volumes },
   keys: { http: KEYS.http },
   paths: { "http.outer": { kind: "control" }, "http.links": { kind: "control" } },
   home: ["http"],
-  async start({ home, config, launch, onRested }, needs) {
+  async start(node, needs) {
+    const { home, config, launch, onRested } = node;
+    const marks = new AtFirstUse(async () =>
+      new (await loadMarks()).SourceMarks({
+        home,
+        config: () => node.config,
+        folders: needs.folders.declared,
+        async volumeId(name) {
+          const store = await ignoreErrno(["ENOENT"], needs.volumes.volumes.store(name));
+          return store && String(store.index.meta("volume"));
+        },
+      })
+    );
+    node.namespace.markSources(async (path, isDirectory) => (await marks.get()).at(path, isDirectory));
     let running: RunningHttp | undefined;
     let served = { texts: [] as string[], users: needs.users.running() };
     let applied: Config = config;
