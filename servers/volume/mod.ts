@@ -17,4 +17,4 @@ export { volume, type VolumeOptions, type VolumeServer } from "./volume.ts";
 export { filesAt } from "./history/history.ts";
 export { inoAfter } from "./history/lineage.ts";
 export { appendChunks } from "./append_chunks.ts";
-export { isWrittenHere } from "./history/written_here.ts";
+export { type Authorship, authorshipOf } from "./history/written_here.ts";

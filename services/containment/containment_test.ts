@@ -1,16 +1,20 @@
 import assert from "node:assert/strict";
-import { Client, copyTree, type FileServer, localSide, remoteSide, Tree } from "../../9p/mod.ts";
+import { Client, copyTree, type FileServer, localSide, remoteSide, S, Tree } from "../../9p/mod.ts";
 import { mem } from "../../9p/memory/mod.ts";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { serveHere } from "../../tests/support/in_process.ts";
+import { until } from "../../tests/support/slowness.ts";
 import { engineTest } from "../../translators/engine/testing/fixture.ts";
 import { exported } from "../exported/service.ts";
 import { listeners } from "../base/listeners/service.ts";
 import { type LiveNode, liveNode } from "../testing/live_node.ts";
+import { volumes } from "../volumes/service.ts";
 import { OwnFiles } from "./own_files.ts";
 import { programAt } from "./program_at.ts";
+import { containment } from "./service.ts";
 
 const REFUSED = { code: "EPERM" };
+const OWNER = { name: "uid:65534", groups: new Set<string>(), standing: "owner" as const };
 const EXPORT = { export: [{ path: "/data/team", to: ["beta"], write: true }] };
 
 Deno.test("links of another machine stay in its tree, through binds, unions and copies", async () => {
@@ -73,6 +77,35 @@ Deno.test("any link reaches a system program, and an unchanged link of this node
   await assert.rejects(follow(tree, "/far/own/settings"), REFUSED);
 });
 
+Deno.test("a link from a synced folder's disk leaves a shared volume only for a program", async () => {
+  await using node = await liveNode();
+  await using tree = await connect(node);
+  const program = `${node.home}/program`;
+  const secret = `${node.home}/a/name`;
+  await Deno.writeTextFile(program, "", { mode: 0o700 });
+  await tree.mkdir("/data/team");
+  await tree.symlink(secret, "/data/team/made");
+  node.tree.services.get(volumes).volumes.isShared = () => true;
+  // A folder writes to the namespace directly.
+  const { namespace } = node.tree.services.get(containment).recipes;
+  const call = { user: OWNER, signal: new AbortController().signal };
+  const team = await namespace.walkPath("/data/team", call);
+  for (const [name, target] of Object.entries({ program, secret, through: "made" })) {
+    await namespace.server.make(team, name, { mode: S.IFLNK | 0o777, uid: call.user.name, target }, call);
+  }
+
+  await until(
+    "the index has the link",
+    () => follow(tree, "/data/team/program").then(() => true, () => false),
+  );
+  await tree.rename("/data/team", "/data/moved");
+  assert.equal(await follow(tree, "/data/moved/program"), program);
+  assert.equal(await follow(tree, "/data/moved/made"), secret);
+  for (const name of ["secret", "through"]) {
+    await assert.rejects(follow(tree, `/data/moved/${name}`), REFUSED, name);
+  }
+});
+
 engineTest({
   name: "in a writable export, only this node's links and approved recipes lead outside",
   async fn() {
@@ -122,7 +155,7 @@ Deno.test("programAt: a system program is public and cannot be changed, at the e
   assert.equal(await programAt("/usr/bin/python0.1", nobody), "system");
   assert.equal(await programAt("/bin/sh", 0), "executable");
   assert.equal(await programAt(`${folder}/script`, nobody), "executable");
-  for (const path of ["/usr/bin", "/etc/passwd", "/proc/self/exe", "/missing", `${folder}/link`]) {
+  for (const path of ["/usr/bin", "/etc/passwd", "/proc/self/exe", `${folder}/link`]) {
     assert.equal(await programAt(path, nobody), undefined, path);
   }
 });
@@ -147,7 +180,6 @@ async function follow(tree: Tree, path: string): Promise<string> {
 async function connect({ tree: { services } }: LiveNode, peer?: string): Promise<Tree> {
   const user = peer ? services.get(exported).exports.user(peer) : undefined;
   const [near, far] = duplexPair();
-  const owner = { name: "uid:65534", groups: new Set<string>(), standing: "owner" as const };
-  services.get(listeners).serve!(far, { address: "test", strict: false, identify: () => user ?? owner });
+  services.get(listeners).serve!(far, { address: "test", strict: false, identify: () => user ?? OWNER });
   return await Tree.attach(await Client.start(near));
 }

@@ -16,7 +16,7 @@ import { recover } from "../../lib/async/maybe_promise.ts";
 import { namesIn } from "../../namespace/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { type Chain, followChain, type Way } from "./follow_chain.ts";
-import type { OwnFiles } from "./own_files.ts";
+import { asFound, type OwnFile, type OwnFiles } from "./own_files.ts";
 import type { Place, Places } from "./places.ts";
 import { programAt } from "./program_at.ts";
 
@@ -35,8 +35,9 @@ interface Tree {
  *
  * 1. stays in that place, or
  * 2. ends at a system program, or
- * 3. consists of links that this node made, and ends at an executable file or, in a place that this node stores, at any
- *    absolute path. A relative link gets no such right, since a copy of another node's link at another depth is made here too.
+ * 3. consists of this node's links, and ends at an executable file, or
+ * 4. consists of links that were made through this node's tree, in a place that it stores, and ends at any absolute path.
+ *    A relative link gets no such right, since a copy of another node's link at another depth is made here too.
  */
 export class LinkJudge {
   constructor(readonly places: Places, readonly own: OwnFiles, readonly uidOf: (user: Principal) => number) {}
@@ -66,7 +67,11 @@ export class LinkJudge {
       },
       remove: (node, call) => {
         const at = server.qid(node).type & Qt.SYMLINK ? this.#locationOf(tree, node) : undefined;
-        return at ? then(server.remove!(node, call), () => this.own.delete(at)) : server.remove!(node, call);
+        if (!at) return server.remove!(node, call);
+        return then(server.remove!(node, call), () => {
+          this.own.delete(at);
+          this.own.delete(asFound(at));
+        });
       },
     };
   }
@@ -107,43 +112,56 @@ export class LinkJudge {
       climbs: chain.climbs,
       isFollowed: await this.#isSafe(tree, chain, call),
       staysInTree: (await followChain(node, text, { ...way, enter })).end === "inside",
-      mayNameTop: this.#hasNoExits(tree, node, place) || this.#isOwn(tree, node, text),
+      mayNameTop: this.#hasNoExits(tree, node, place) || this.#isMade(tree, node, text),
     };
   }
 
   #isFree(tree: Tree, { end, links }: Chain, place: Place): boolean {
-    return typeof end === "object" && !place.isForeign && this.#areOwn(tree, links);
+    return typeof end === "object" && !place.isForeign &&
+      links.every(({ node, text }) => this.#isMade(tree, node, text));
   }
 
   async #isSafe(tree: Tree, { end, links }: Chain, call: RequestContext): Promise<boolean> {
     if (typeof end === "string") return end === "inside";
     const program = await programAt(end.absolute, this.uidOf(call.user.name));
     if (program === undefined) return false;
-    if (this.#areOwn(tree, links)) return true;
-    return program === "system" && !await isInTree(tree.server, links[0].node, end.absolute, call);
+    const areOwn = links.every(({ node, text }) =>
+      this.#isMade(tree, node, text) || this.#isFound(tree, node, text)
+    );
+    if (program === "executable") return areOwn;
+    if (program === "system" && areOwn) return true;
+    return (program === "system" || areOwn) &&
+      !await isInTree(tree.server, links[0].node, end.absolute, call);
   }
 
   /** Whether a path that stays in the place by its names can meet no other mount, and no link with wider rights. */
   #hasNoExits(tree: Tree, link: object, place: Place): boolean {
-    const { store } = this.places.locationOf(tree.storedOf(link))!;
-    return place.isPlain && !this.own.some(store, ({ kind }) => kind === "link");
+    const at = this.places.locationOf(tree.storedOf(link))!;
+    const isLink = ({ kind }: OwnFile) => kind === "link";
+    return place.isPlain && !this.own.some(at.store, isLink) && !this.own.some(asFound(at).store, isLink);
   }
 
-  #areOwn(tree: Tree, links: Chain["links"]): boolean {
-    return links.every(({ node, text }) => this.#isOwn(tree, node, text));
+  /** Whether a client of this node's tree made the link. */
+  #isMade(tree: Tree, link: object, text: string): boolean {
+    const at = this.#locationOf(tree, link);
+    const record = at && this.own.get(at);
+    return record?.kind === "link" && record.text === text;
   }
 
-  #isOwn(tree: Tree, link: object, text: string): boolean {
+  /** Whether the link comes from this node's synced folder, or from an earlier release on this node. */
+  #isFound(tree: Tree, link: object, text: string): boolean {
     const at = this.#locationOf(tree, link);
     if (!at) return false;
-    const record = this.own.get(at);
-    if (record?.kind === "link" && record.text === text) return true;
-    // A link from a synced folder or from an earlier release has no record. It gets one now, so that no other node can move it.
-    if (!this.places.of(link)?.isWrittenHere()) return false;
+    const found = asFound(at);
+    const isDisowned = this.own.get(at)?.text === text;
+    if (!isDisowned && this.own.get(found)?.text === text) return true;
+    if (this.places.of(link)?.authorship() !== "own") return false;
     if (at.isPast) return true;
     const file = this.places.numberOf(link);
-    if (this.own.some(at.store, (other) => other.file === file && other.text === text)) return false;
-    this.own.set(at, { kind: "link", text, file });
+    const isThisLink = (other: OwnFile) => other.file === file && other.text === text;
+    if (this.own.some(at.store, isThisLink) || this.own.some(found.store, isThisLink)) return false;
+    // The record keeps other nodes from moving it.
+    this.own.set(found, { kind: "link", text, file });
     return true;
   }
 

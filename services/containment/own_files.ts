@@ -19,6 +19,14 @@ const STORES = z.array(z.tuple([z.string(), z.array(z.tuple([z.string(), RECORD]
 
 export type OwnFile = z.infer<typeof RECORD>;
 
+/**
+ * Where a link is recorded that this node wrote, but not for a client of its tree. It came from a synced folder's disk, where
+ * `git checkout` or `tar` may have taken it from another node's files, so it has fewer rights.
+ */
+export function asFound({ store, path }: Location): Location {
+  return { store: `found in ${store}`, path };
+}
+
 /** The symlinks that this node made and the recipes that it approved. They are kept in the home, where no other node writes. */
 export class OwnFiles {
   #stores: Map<string, Map<string, OwnFile>> | undefined;

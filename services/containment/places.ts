@@ -2,6 +2,7 @@ import { pathOf } from "../../9p/mod.ts";
 import { namesIn, type Namespace } from "../../namespace/mod.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
 import { isWithin } from "../../os/mod.ts";
+import type { Authorship } from "../../servers/volume/mod.ts";
 
 type Node = Parameters<Namespace["path"]>[0];
 type Mount = NonNullable<Node["mount"]>;
@@ -15,8 +16,8 @@ export interface Place {
   /** For messages, as in "the shared volume team". */
   readonly name: string;
   contains(stored: object): boolean;
-  /** Whether the file's volume knows that this node wrote its present version. */
-  isWrittenHere(): boolean;
+  /** Defined if the file's volume knows that this node wrote its present version. */
+  authorship(): Authorship | undefined;
 }
 
 /** Where a file is kept, in terms that outlast a restart and are the same through every bind. */
@@ -31,7 +32,7 @@ export interface PlacesOptions {
   readonly namespace: Namespace;
   writableExports(): readonly string[];
   isShared(volume: string): boolean;
-  isWrittenHere(volume: string, file: object): boolean;
+  authorshipOf(volume: string, file: object): Authorship | undefined;
 }
 
 /** Finds the place and the location of a stored file, which is a node of the namespace. */
@@ -40,7 +41,7 @@ export class Places {
 
   /** Undefined if no other node can write the file. */
   of(stored: object): Place | undefined {
-    const { namespace, writableExports, isShared, isWrittenHere } = this.options;
+    const { namespace, writableExports, isShared, authorshipOf } = this.options;
     const { mount, inner } = backingsOf(stored)[0] ?? {};
     if (!mount) return undefined;
     const { source, point } = mount;
@@ -52,7 +53,7 @@ export class Places {
         isPlain,
         name: "another machine's tree",
         contains,
-        isWrittenHere: () => false,
+        authorship: () => undefined,
       };
     }
     const volume = volumeOf(mount);
@@ -67,7 +68,7 @@ export class Places {
         (shared === undefined || backingsOf(other).some(({ mount }) => volumeOf(mount) === shared)) &&
         exports.every((path) => namespace.isExportable(other as Node) && this.#isExportedBy(path, other)),
       // A volume takes a write through an export for this node's.
-      isWrittenHere: () => exports.length === 0 && isWrittenHere(shared!, inner!),
+      authorship: () => exports.length === 0 ? authorshipOf(shared!, inner!) : undefined,
     };
   }
 

@@ -13,7 +13,7 @@ import {
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 import { outputName, RECIPE_HEAD_BYTES } from "../../servers/computed/mod.ts";
-import type { OwnFiles } from "./own_files.ts";
+import { asFound, type OwnFile, type OwnFiles } from "./own_files.ts";
 import type { Location, Places } from "./places.ts";
 
 type Server = FileServer<object, unknown>;
@@ -116,7 +116,12 @@ export class RecipeApprovals {
   #move(node: object, rename: () => MaybePromise<void>): MaybePromise<void> {
     const from = this.places.locationOf(node);
     const isDirectory = (this.#stored.qid(node).type & Qt.DIR) !== 0;
-    return then(rename(), () => from && this.own.move(from, this.places.locationOf(node)!, isDirectory));
+    return then(rename(), () => {
+      if (!from) return;
+      const to = this.places.locationOf(node)!;
+      this.own.move(from, to, isDirectory);
+      this.own.move(asFound(from), asFound(to), isDirectory);
+    });
   }
 
   #isApproved(recipe: object, digest: string): boolean {
@@ -125,8 +130,16 @@ export class RecipeApprovals {
     const record = this.own.get(at);
     if (record?.kind === "recipe" && record.text === digest) return true;
     // A save in a synced folder or under an earlier release has left no record.
-    return this.places.of(recipe)?.isWrittenHere() === true &&
-      !this.own.some(at.store, ({ kind, text }) => kind === "copy" && text === digest);
+    const isRecorded = (as: OwnFile["kind"]) =>
+      this.own.some(at.store, ({ kind, text }) => kind === as && text === digest);
+    const authorship = this.places.of(recipe)?.authorship();
+    if (authorship === undefined || isRecorded("copy")) return false;
+    if (isRecorded("recipe")) return true;
+    // The answer must outlast the history that it comes from.
+    if (!record && !at.isPast) {
+      this.own.set(at, { kind: authorship === "own" ? "recipe" : "copy", text: digest });
+    }
+    return authorship === "own";
   }
 
   async #noteRead(recipe: object, call: RequestContext): Promise<void> {

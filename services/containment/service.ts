@@ -16,7 +16,7 @@ export const containment = declareService({
       namespace: node.namespace,
       writableExports: () => (node.config.export ?? []).filter(({ write }) => write).map(({ path }) => path),
       isShared: (volume) => volumes.isShared(volume),
-      isWrittenHere: (volume, file) => volumes.isWrittenHere(volume, file),
+      authorshipOf: (volume, file) => volumes.authorshipOf(volume, file),
     });
     return {
       links: new LinkJudge(places, own, (user) => node.users.principals.uid(user)),

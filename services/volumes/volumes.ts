@@ -1,7 +1,7 @@
 import { type FileServer, plainAttr, Principals, S } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
-import type { Usage } from "../../servers/volume/mod.ts";
+import type { Authorship, Usage } from "../../servers/volume/mod.ts";
 import type { Span } from "../../state/store/mod.ts";
 import type { VolumeStore, VolumeStoreOptions } from "../../state/volume/mod.ts";
 import { existsSync } from "node:fs";
@@ -103,7 +103,7 @@ export class Volumes {
   readonly #presentPaths = new Map<string, (node: object) => (readonly string[])[]>();
   /** The volumes that have finished opening. */
   readonly #stores = new Map<string, VolumeStore>();
-  #isWrittenHere: ((store: VolumeStore, node: object) => boolean) | undefined;
+  #authorshipOf: ((store: VolumeStore, node: object) => Authorship | undefined) | undefined;
   #isClosed = false;
 
   constructor(readonly options: VolumesOptions) {}
@@ -138,9 +138,9 @@ export class Volumes {
   }
 
   /** Whether this node wrote the present version of a file of an open volume. */
-  isWrittenHere(name: string, node: object): boolean {
+  authorshipOf(name: string, node: object): Authorship | undefined {
     const store = this.#stores.get(name);
-    return store !== undefined && this.#isWrittenHere!(store, node);
+    return store && this.#authorshipOf!(store, node);
   }
 
   /** Serves a volume without opening it. Its first use opens it, and creates it if needed. */
@@ -332,7 +332,7 @@ export class Volumes {
     const { owned, retention, settings, onError, onRested, restMs, isDurableAtClunk } = this.options;
     // Loaded late, which saves a node without volumes some 15 MB.
     const { VolumeStore } = await loadVolumeState();
-    const { isWrittenHere, presentPaths, snapshots, Usage, volume, withDifferences }:
+    const { authorshipOf, presentPaths, snapshots, Usage, volume, withDifferences }:
       typeof import("../../servers/volume/mod.ts") = await import(
         import.meta.resolve("../../servers/volume/mod.ts")
       );
@@ -369,7 +369,7 @@ export class Volumes {
     });
     const local = { annexes, rule };
     this.#presentPaths.set(name, presentPaths(store));
-    this.#isWrittenHere = isWrittenHere;
+    this.#authorshipOf = authorshipOf;
     this.#stores.set(name, store);
     await this.opening.emitAndWait(name, usage);
     return {

@@ -203,6 +203,22 @@ export class PastReader {
     return rows.filter(({ since, node }) => since < until && node.version < before).slice(0, max);
   }
 
+  /**
+   * Of all present and past rows with the link target or the contents of `row`, the one that got them first. It scans all rows,
+   * so remember the answer.
+   */
+  firstLike(row: NodeRow): NodeRow {
+    const bytes = row.target === "" ? row.content : new TextEncoder().encode(row.target);
+    const content = row.content?.toHex();
+    let first = row;
+    for (const found of this.#sql.containing.iterate(bytes, bytes)) {
+      const other = unpackNode(found.ino as number, found.data as Uint8Array);
+      const isSame = other.target === row.target && (row.target !== "" || other.content?.toHex() === content);
+      if (isSame && other.version < first.version) first = other;
+    }
+    return first;
+  }
+
   /** The file's last row that had this version of its contents. */
   version(ino: number, version: number): NodeRow | undefined {
     const [found] = this.history(ino, 1, { before: version + 1 });
@@ -261,6 +277,8 @@ const SQL = {
   history:
     "SELECT since, time, sum, data FROM node_past LEFT JOIN moment ON seq = since WHERE ino = ? AND since <= ? " +
     "ORDER BY since DESC, node_past.rowid DESC LIMIT +?",
+  containing: "SELECT ino, data FROM node WHERE instr(data, ?) UNION ALL " +
+    "SELECT ino, data FROM node_past WHERE instr(data, ?)",
   upTo: "SELECT data FROM node_past WHERE ino = ? AND since <= ? ORDER BY since DESC, rowid DESC LIMIT 1",
   within: "SELECT data FROM node_past WHERE ino = ? AND since = ? ORDER BY rowid",
 } as const;
