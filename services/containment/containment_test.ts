@@ -77,6 +77,24 @@ Deno.test("any link reaches a system program, and an unchanged link of this node
   await assert.rejects(follow(tree, "/far/own/settings"), REFUSED);
 });
 
+Deno.test("a link of this node may name what neither the machine nor the tree has", async () => {
+  await using far = await serveHere({ wrap: () => mem({}) as FileServer });
+  await using node = await liveNode(JSON.stringify({ mounts: [{ at: "/far", import: far.socket }] }));
+  await using theirs = await Tree.dial(far.socket);
+  await using tree = await connect(node);
+  const missing = "/No Applications/editor";
+  await tree.symlink(missing, "/far/own");
+  assert.equal(await follow(tree, "/far/own"), missing);
+
+  await theirs.symlink(missing, "/theirs");
+  await tree.symlink("/volumes.json", "/far/in-tree");
+  await tree.symlink("/tmp/no such folder/file", "/far/creatable");
+  await tree.symlink(`${missing}/../../etc/passwd`, "/far/up");
+  for (const name of ["theirs", "in-tree", "creatable", "up"]) {
+    await assert.rejects(follow(tree, `/far/${name}`), REFUSED, name);
+  }
+});
+
 Deno.test("a link from a synced folder's disk leaves a shared volume only for a program", async () => {
   await using node = await liveNode();
   await using tree = await connect(node);
@@ -155,6 +173,8 @@ Deno.test("programAt: a system program is public and cannot be changed, at the e
   assert.equal(await programAt("/usr/bin/python0.1", nobody), "system");
   assert.equal(await programAt("/bin/sh", 0), "executable");
   assert.equal(await programAt(`${folder}/script`, nobody), "executable");
+  assert.equal(await programAt("/missing/file", nobody), "nothing");
+  assert.equal(await programAt("/missing/file", 0), undefined);
   for (const path of ["/usr/bin", "/etc/passwd", "/proc/self/exe", `${folder}/link`]) {
     assert.equal(await programAt(path, nobody), undefined, path);
   }

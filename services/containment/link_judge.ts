@@ -35,7 +35,7 @@ interface Tree {
  *
  * 1. stays in that place, or
  * 2. ends at a system program, or
- * 3. consists of this node's links, and ends at an executable file, or
+ * 3. consists of this node's links, and ends at an executable file or at a path where nothing can be, or
  * 4. consists of links that were made through this node's tree, in a place that it stores, and ends at any absolute path.
  *    A relative link gets no such right, since a copy of another node's link at another depth is made here too.
  */

@@ -10,9 +10,12 @@ const PER_PROCESS = ["/proc", "/dev"];
 /**
  * What an absolute path of this machine is for the user `uid`, at the end of all its links. `system`: an executable file that
  * everybody may read and the user cannot change, or a name below /usr that is missing and that the user cannot make.
- * `executable`: any other executable regular file.
+ * `executable`: any other executable regular file. `nothing`: a path whose first name is missing, and the user cannot make it.
  */
-export async function programAt(path: string, uid: number): Promise<"system" | "executable" | undefined> {
+export async function programAt(
+  path: string,
+  uid: number,
+): Promise<"system" | "executable" | "nothing" | undefined> {
   const isFixed = ({ uid: owner, mode }: Deno.FileInfo) => uid !== 0 && owner !== uid && !(mode! & 0o022);
   const names = path.split("/");
   let at = "/";
@@ -27,9 +30,9 @@ export async function programAt(path: string, uid: number): Promise<"system" | "
     const found = await ignoreErrno(["ENOENT"], Deno.lstat(next)).catch(() => null);
     if (found === null) return undefined;
     if (found === undefined) {
-      return isPublic && isFixed(info) && isWithin(at, "/usr") && !names.includes("..")
-        ? "system"
-        : undefined;
+      if (!isPublic || !isFixed(info) || names.includes("..")) return undefined;
+      if (isWithin(at, "/usr")) return "system";
+      return at === "/" && links === 0 ? "nothing" : undefined;
     }
     if (!found.isSymlink) {
       at = next;
