@@ -5,6 +5,8 @@ import { NineError } from "../../os/mod.ts";
 import type { Input } from "./inputs/input.ts";
 import type { Pins } from "./inputs/stored_input.ts";
 import type { OpenTree } from "./trees/tree.ts";
+import { FolderReaders } from "./inputs/folder_readers.ts";
+import { ALL_READERS } from "./inputs/readers.ts";
 
 /** The longest chain of computed files. */
 const DEPTH_MAX = 16;
@@ -30,6 +32,9 @@ interface Shared {
   readonly stored: Input[];
   /** The directories of the recipes with `each` whose outputs have been used. */
   readonly eachDirectories: Set<string>;
+  readonly folderReaders: FolderReaders;
+  /** The read bits that the directories above the inputs leave, as far as those have been found. */
+  readers: number;
   readonly pins: Pins;
   readonly slice: Slice;
   inputs: number;
@@ -61,6 +66,8 @@ export class Asking {
       evaluations: new Map(),
       trees: new Map(),
       stored: [],
+      folderReaders: new FolderReaders(),
+      readers: ALL_READERS,
       eachDirectories: new Set(),
       pins: { bytesLeft: PINNED_BYTES_MAX },
       slice: new Slice(),

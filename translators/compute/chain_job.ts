@@ -20,6 +20,7 @@ export interface Chain {
   readonly nodes?: readonly object[];
   readonly labels?: Labels;
   readonly mtimeSec?: number;
+  readonly readers?: number;
 }
 
 /** The chain of a computed file, if it is a pipeline's output. */
@@ -69,7 +70,9 @@ export class ChainJob {
     } finally {
       inputs.release();
     }
-    if (evaluation) evaluation.mtimeSec = Math.max(evaluation.mtimeSec, chain.mtimeSec ?? 0);
+    if (!evaluation) return undefined;
+    evaluation.mtimeSec = Math.max(evaluation.mtimeSec, chain.mtimeSec ?? 0);
+    evaluation.readers = readersOf([evaluation, chain]);
     return evaluation;
   }
 
@@ -129,7 +132,7 @@ export class ChainJob {
       origin: job,
       size: about?.size ?? 0,
       version: 0,
-      readers: readersOf(inputs),
+      readers: readersOf([chain, ...inputs]),
       notes: [...request.inputs.notes, ...inputs.flatMap(({ notes }) => notes ?? [])],
     });
     return { input, isHere: about !== undefined };

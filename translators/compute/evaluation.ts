@@ -38,8 +38,8 @@ export class Evaluation {
   readonly declined: { node: string; reason: string }[] = [];
   /** Seconds since 1970 of the last change of what it depends on. */
   mtimeSec: number;
-  /** The read bits that all its inputs have. */
-  readonly readers: number;
+  /** The read bits that all its inputs have, and that the directories above those leave. */
+  readers: number;
   readonly #inputNotes: readonly string[];
   #result: Result | undefined;
   #failure: { readonly thrown: unknown } | undefined;

@@ -228,7 +228,10 @@ export abstract class Output {
     let readers = ALL_READERS;
     try {
       evaluation = await this.ask((asking) =>
-        always(() => this.evaluateFor(asking, call, false), () => readers = readersOf(asking.shared.stored))
+        always(
+          () => this.evaluateFor(asking, call, false),
+          () => readers = readersOf([asking.shared, ...asking.shared.stored]),
+        )
       );
       if (evaluation) evaluation.release();
       else if (waitBudget.isLeft) {

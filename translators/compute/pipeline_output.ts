@@ -7,12 +7,15 @@ import type { Outputs } from "./outputs.ts";
 import { pathOf } from "./input_locations.ts";
 import { ChainJob } from "./chain_job.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
+import { ALL_READERS } from "./inputs/readers.ts";
 
 /** A pipeline whose inputs have been found. */
 export interface Plan {
   readonly stages: readonly Stage[];
   /** Of the recipe, in seconds since 1970. */
   readonly mtimeSec?: number;
+  /** The read bits that the directories above the inputs leave. Default: all */
+  readonly readers?: number;
   /** The inputs, where they are files of the tree. */
   readonly nodes?: readonly object[];
   readonly labels?: Labels;
@@ -56,7 +59,7 @@ export abstract class PipelineOutput extends Output {
   }
 
   #evaluate(
-    { stages, mtimeSec = 0, labels, open }: Plan,
+    { stages, mtimeSec = 0, readers = ALL_READERS, labels, open }: Plan,
     { inputs, call, start }: Request,
   ): MaybePromise<Evaluation | undefined> {
     return then(open(), (isThere) => {
@@ -67,7 +70,9 @@ export abstract class PipelineOutput extends Output {
       return then(
         this.outputs.options.compute.evaluate(this.path, stages, inputs, call, start),
         (evaluation) => {
-          if (evaluation) evaluation.mtimeSec = Math.max(evaluation.mtimeSec, mtimeSec);
+          if (!evaluation) return undefined;
+          evaluation.mtimeSec = Math.max(evaluation.mtimeSec, mtimeSec);
+          evaluation.readers &= readers;
           return evaluation;
         },
       );

@@ -94,6 +94,17 @@ export class RecipeFile {
     );
   }
 
+  /** The read bits that the directories above these inputs leave to an output. */
+  readersAbove(
+    inputs: readonly object[],
+    { asking: { shared }, call }: Pick<Request, "asking" | "call">,
+  ): MaybePromise<number> {
+    return then(shared.folderReaders.of(this.outputs.options, this.folder, inputs, call), (readers) => {
+      shared.readers &= readers;
+      return readers;
+    });
+  }
+
   /** A search for inputs, which adds the paths that it looks at to `depends`. */
   searchFor(
     { path, stages, exclude, digest }: ReadRecipe,

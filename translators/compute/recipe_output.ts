@@ -15,6 +15,7 @@ import { ownDependencies, type ReadRecipe, type RecipeFile } from "./recipe_file
 import { type Sources, sourcesOf } from "./sources.ts";
 import type { FurtherLocation } from "./further_locations.ts";
 import { isWithin } from "../../os/mod.ts";
+import { FolderReaders } from "./inputs/folder_readers.ts";
 
 /** Paths with wildcards, escapes or `..`, which need a search. */
 const NOT_PLAIN = /[*?[\\]|\.\./;
@@ -79,7 +80,11 @@ export class RecipeOutput extends PipelineOutput {
         return then(cached, (stat) => {
           if (!stat) return undefined;
           outputs.dependents.set(this.path, [...ownDependencies(path, recipe.stages), inputPath]);
-          return { ...stat, mtimeSec: Math.max(stat.mtimeSec!, attr.mtimeSec) };
+          return then(new FolderReaders().of(outputs.options, file.folder, [node], call), (readers) => ({
+            ...stat,
+            mtimeSec: Math.max(stat.mtimeSec!, attr.mtimeSec),
+            readers: stat.readers! & readers,
+          }));
         });
       });
     });
@@ -107,7 +112,8 @@ export class RecipeOutput extends PipelineOutput {
     const labels = { names: ordinary.map(({ name }) => name), using: further.map(({ label }) => label) };
     // Other nodes cannot be given a recipe's own text.
     const nodes = text === undefined ? locations.map(({ node }) => node) : [];
-    return { stages, mtimeSec, labels, nodes, open };
+    const readers = await this.file.readersAbove(locations.map(({ node }) => node), request);
+    return { stages, mtimeSec, readers, labels, nodes, open };
   }
 
   sources(call: RequestContext): Promise<Sources> {

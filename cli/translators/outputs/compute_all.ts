@@ -15,6 +15,7 @@ import { madeInBatches } from "./batches.ts";
 import type { InputFolders } from "./input_folders.ts";
 import type { TargetInTree } from "./target_in_tree.ts";
 import { RECORD_NAME } from "./mirror_record.ts";
+import { S } from "../../../9p/mod.ts";
 
 /** The size of a node's cache of results. */
 export const CACHE_BYTES = 1024 ** 3;
@@ -142,6 +143,14 @@ export async function computeAll(
   report.outputs = members.length + singles.length + report.failed.length;
   // The project may have been lost, or not be restored yet, and then the copies are all that is left of it.
   const isEmpty = report.outputs === 0;
+  if (mirror) {
+    mirror.modeOf = async (path) => {
+      const { mode } = await tree.stat(path);
+      // A single output has no directory to follow.
+      return (mode & S.IFMT) === S.IFDIR ? mode : 0o777;
+    };
+    await mirror.makeFolder();
+  }
   report.mirror = mirror?.begin([...members, ...singles], [
     ...isEmpty ? [top] : [],
     ...absent,

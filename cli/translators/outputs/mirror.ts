@@ -55,6 +55,22 @@ export class Mirror {
     this.#journal = new Journal(folder);
   }
 
+  /** The mode of a directory of the tree. A new folder is no more open than its source, as with `cp -r`. */
+  modeOf: (path: string) => Promise<number> = () => Promise.resolve(0o777);
+
+  /** Makes the folder for the copies of the directory `name`, and the missing ones above it. */
+  async makeFolder(name = "."): Promise<void> {
+    const missing: [folder: string, mode: number][] = [];
+    for (let at = name; !exists(join(this.folder, at)); at = dirname(at)) {
+      missing.unshift([join(this.folder, at), await this.modeOf(join(this.top, at)) & 0o777 | 0o700]);
+      if (at === ".") break;
+    }
+    for (const [folder, mode] of missing) {
+      Deno.mkdirSync(dirname(folder), { recursive: true });
+      Deno.mkdirSync(folder, { recursive: true, mode });
+    }
+  }
+
   /** Removes the copies of former outputs. Those at and below `uncertain` stay. The report fills during the pass. */
   begin(outputs: readonly string[], uncertain: readonly string[]): MirrorReport {
     this.#journal.close();
@@ -102,7 +118,7 @@ export class Mirror {
       if (mode & 0o777 & ~modeMax) Deno.chmodSync(target, mode & modeMax);
     }
     if (hash !== undefined && hash === present) return this.#confirm(name, hash);
-    Deno.mkdirSync(dirname(target), { recursive: true });
+    await this.makeFolder(dirname(name));
     const temporaryName = join(dirname(name), `.lux9-${Deno.pid}-${this.#temporaries++}`);
     const temporary = join(this.folder, temporaryName);
     this.#journal.add({ temporary: temporaryName, pid: Deno.pid });

@@ -12,6 +12,7 @@ import { withLabels } from "../runs/labels.ts";
 import { type Step, stepsOf } from "../runs/steps.ts";
 import type { Claims, EachInputs } from "./each_inputs.ts";
 import { EachOutput } from "./each_output.ts";
+import { FolderReaders } from "../inputs/folder_readers.ts";
 
 /** No output is begun after this time, so that the command can show progress, and a change of the recipe soon counts. */
 const BATCH_MS = 1000;
@@ -23,6 +24,8 @@ interface Common {
   readonly further: readonly Input[];
   readonly using: readonly string[];
   readonly depends: readonly string[];
+  /** The read bits that the directories above an input, and above the further ones, leave. */
+  readersAbove(input: object): MaybePromise<number>;
 }
 
 /** The outputs of the directory at `names`, from the entry `from` on. Each is run, cached and sent to a node as if it came alone. */
@@ -99,7 +102,16 @@ async function commonOf(
       input.close();
     }
   }
-  return { steps, further, using: locations.map(({ label }) => label), depends: [...depends] };
+  const folders = new FolderReaders();
+  const above = (nodes: readonly object[]) => folders.of(outputs.options, file.folder, nodes, search.call);
+  const ofFurther = await above(locations.map(({ node }) => node));
+  return {
+    steps,
+    further,
+    using: locations.map(({ label }) => label),
+    depends: [...depends],
+    readersAbove: (input) => then(above([input]), (readers) => readers & ofFurther),
+  };
 }
 
 function inMemory(
@@ -134,6 +146,17 @@ class BatchOutput extends EachOutput {
   }
 
   protected override begin(request: Request): MaybePromise<Evaluation | undefined> {
+    return then(
+      this.common.readersAbove(this.place.node),
+      (readers) =>
+        then(this.#evaluate(request), (evaluation) => {
+          if (evaluation) evaluation.readers &= readers;
+          return evaluation;
+        }),
+    );
+  }
+
+  #evaluate(request: Request): MaybePromise<Evaluation | undefined> {
     const { outputs, path, place, common: { steps, further, using, depends } } = this;
     const { inputs, call, asking } = request;
     asking.shared.eachDirectories.add(this.file.outputPath);

@@ -13,6 +13,7 @@ import type { InputName } from "../inputs/input.ts";
 import { folderOf, reachable } from "../input_locations.ts";
 import { withLabels } from "../runs/labels.ts";
 import { makeBatch } from "./each_batch.ts";
+import { FolderReaders } from "../inputs/folder_readers.ts";
 
 /** An answer of `make` is an extended attribute, of which clients take 128 KiB. */
 const ANSWER_BYTES_MAX = 120 * 1024;
@@ -94,12 +95,15 @@ export class EachDirectory extends Output {
           : {};
       }
       const unlabelled = await stepsOf(compute.library, recipe.stages);
+      const folders = new FolderReaders();
+      const isInOpenFolder = async (node: object) =>
+        await folders.of(outputs.options, this.file.folder, [node], search.call) === ALL_READERS;
       const using: string[] = [];
       const further: InputName[] = [];
       for (const { node, label } of await this.file.findFurther(recipe, search)) {
         const input = await knownInput(outputs, node, call);
         // The short answer has no room for the mode that a private input leaves its output.
-        if (input?.readers !== ALL_READERS) return {};
+        if (input?.readers !== ALL_READERS || !await isInOpenFolder(node)) return {};
         further.push(input);
         using.push(label);
       }
@@ -117,7 +121,7 @@ export class EachDirectory extends Output {
         const [{ folder, name }] = files.values();
         const location = await folder.file(name);
         const input = location && await knownInput(outputs, location.node, call);
-        if (!location || input?.readers !== ALL_READERS) continue;
+        if (!location || input?.readers !== ALL_READERS || !await isInOpenFolder(location.node)) continue;
         const steps = withLabels(unlabelled, { names: [location.name], using });
         const about = compute.peek(steps, [input, ...further]);
         if (!about || about.notes || steps.some(({ report }) => report.about?.notes)) continue;

@@ -49,11 +49,13 @@ export class EachOutput extends PipelineOutput {
       }
       return true;
     };
+    const nodes = locations.map(({ node }) => node);
     return {
+      readers: await this.file.readersAbove(nodes, request),
       stages: recipe.stages,
       mtimeSec: recipe.mtimeSec,
       labels: { names: [name], using: further.map(({ label }) => label) },
-      nodes: locations.map(({ node }) => node),
+      nodes,
       open,
     };
   }

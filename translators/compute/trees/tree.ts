@@ -19,6 +19,7 @@ import { type Input, Inputs, resultInput, textInput } from "../inputs/input.ts";
 import { versionOf } from "../key.ts";
 import { NOT_LISTED, type Request } from "../output.ts";
 import type { PipelineOutput } from "../pipeline_output.ts";
+import { ALL_READERS } from "../inputs/readers.ts";
 
 /**
  * For so long, a user's walks and stats only check that the stored inputs are unchanged: `ls -lR` makes thousands of
@@ -125,7 +126,7 @@ export class OutputTree {
   async #open(request: Request, call: RequestContext): Promise<OpenTree | undefined> {
     const { source } = this;
     const { trees } = source.outputs;
-    const { stages, open, labels, mtimeSec = 0 } = await source.plan(request);
+    const { stages, open, labels, mtimeSec = 0, readers = ALL_READERS } = await source.plan(request);
     if (labels?.using.length) {
       throw new NineError(
         "EINVAL",
@@ -172,7 +173,7 @@ export class OutputTree {
       return opened = {
         listing,
         ...state,
-        readers: evaluations[0].readers,
+        readers: evaluations[0].readers & readers,
         changedMs: source.outputs.times.changedMs(source.path, state),
         rest,
         isRestTree: await trees.makesTree(rest),
