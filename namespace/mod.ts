@@ -16,3 +16,4 @@ export function loadBorrows(): Promise<typeof import("./borrows/mod.ts")> {
   return import(import.meta.resolve("./borrows/mod.ts"));
 }
 export { namesIn } from "./aliases.ts";
+export { permits } from "./permission.ts";

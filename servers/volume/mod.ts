@@ -9,6 +9,7 @@ export { type Moments, MOMENTS_XATTR } from "./history/moments.ts";
 export { withDifferences } from "./history/differences.ts";
 export { Dentry } from "./tree/dentry.ts";
 export { presentPaths } from "./history/present_paths.ts";
+export { withPresentRights } from "./history/with_present_rights.ts";
 export { snapshots } from "./history/snapshots.ts";
 export type { VolumeStore } from "./store.ts";
 export { type Amount, Usage } from "./tree/usage.ts";

@@ -21,6 +21,7 @@ import {
   volumesIn,
 } from "../../node/home/mod.ts";
 import { loadVolumeState } from "./settings.ts";
+import { permits } from "../../namespace/mod.ts";
 
 type Server = FileServer<object>;
 
@@ -332,7 +333,7 @@ export class Volumes {
     const { owned, retention, settings, onError, onRested, restMs, isDurableAtClunk } = this.options;
     // Loaded late, which saves a node without volumes some 15 MB.
     const { VolumeStore } = await loadVolumeState();
-    const { authorshipOf, presentPaths, snapshots, Usage, volume, withDifferences }:
+    const { authorshipOf, presentPaths, snapshots, Usage, volume, withDifferences, withPresentRights }:
       typeof import("../../servers/volume/mod.ts") = await import(
         import.meta.resolve("../../servers/volume/mod.ts")
       );
@@ -377,7 +378,11 @@ export class Volumes {
       usage,
       local,
       server: withAnnexes(annexes, () => local.rule) as unknown as Server,
-      past: withDifferences(snapshots(store, owned), store, owned) as unknown as Server,
+      past: withDifferences(
+        withPresentRights(snapshots(store, owned), store, permits),
+        store,
+        owned,
+      ) as unknown as Server,
     };
   }
 }
