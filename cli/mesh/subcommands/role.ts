@@ -46,7 +46,8 @@ async function role(node: string, role: string, { recovery, ...options }: Option
     volumes.some(({ holders }) => holders.includes(node))
   ) {
     warn(
-      `Folders that ${node} synced as a reader are still receive-only. To send their changes, run there: lux9 folder add FOLDER --no-receive-only`,
+      `The two-way folders of ${node} now send their changes, including those made while it was a reader. ` +
+        "A folder that it subscribed to as a reader stays receive-only, until you run there: lux9 folder add FOLDER --no-receive-only",
     );
   }
 }
