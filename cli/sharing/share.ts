@@ -167,7 +167,7 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
   const due = await isShared(tree, placement.name) ? terms : withNamed(placement.terms, terms);
   if (due) await shareVolume(TERMINAL, tree, placement.name, { ...due, withHistory: options.withHistory });
   else if (!await isShared(tree, placement.name)) {
-    print(`It was unshared: lux9 share ${placement.name} shares it again, with all nodes`);
+    print(`It was unshared: lux9 share ${placement.name} shares it again`);
   }
   markShared(home, placement);
 }

@@ -35,7 +35,8 @@ import {
 import { recipeName } from "../../servers/computed/mod.ts";
 import type { Exports } from "../../mesh/remote_trees/exports/mod.ts";
 import { resolveLinks } from "./links.ts";
-import { beyondRules, RuleFaults, startsWith, unknownName } from "./rule_faults.ts";
+import { beyondRules, RuleFaults, unknownName } from "./rule_faults.ts";
+import { startsWith } from "../../node/policies/replicas_beside.ts";
 import type { PolicyFiles } from "../../node/policies/node_policies.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 import { syncLosses, type VaultsHook } from "./sync_losses.ts";

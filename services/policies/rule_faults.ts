@@ -1,19 +1,9 @@
 import { type CopySide, NOBODY, pathOf } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
-import {
-  type Action,
-  concerns,
-  EVERYONE,
-  governs,
-  may,
-  Policy,
-  type Rule,
-  splitPath,
-  stemOf,
-  type Subject,
-} from "../../policies/mod.ts";
+import { EVERYONE, type Policy, type Rule, splitPath, stemOf } from "../../policies/mod.ts";
 import { linkedPaths } from "./links.ts";
+import { getsRoundText, replicasBeside } from "../../node/policies/replicas_beside.ts";
 
 /** A way in which a rule misses its aim on this node, with the correction. */
 export interface RuleFault {
@@ -21,12 +11,6 @@ export interface RuleFault {
   /** The rule is a denial that protects nothing there. Such a policy is refused, and a stored one fails the node's check. */
   readonly isFatal: boolean;
 }
-
-/** The actions that a replica allows without asking this node, by the member's access to the volume. */
-const OF_REPLICA: Readonly<Record<"read" | "write", readonly Action[]>> = {
-  read: ["read"],
-  write: ["read", "write", "create", "remove", "setattr"],
-};
 
 /** Finds the rules that name nobody, whose path goes through a symbolic link, or that a member's replica gets round. */
 export class RuleFaults {
@@ -85,32 +69,16 @@ export class RuleFaults {
   /** A denial for `everyone` is not fatal: it holds for this node's users, tokens and exports, for which it is usually meant. */
   *#besideReplica(rule: Rule, glob: string): Generator<RuleFault> {
     if (rule.effect !== "deny") return;
-    const { policies, namespace } = this.node;
-    const alone = new Policy([{ ...rule, paths: [glob] }]);
-    const stems = namespace.aliases.ofPath(stemOf(glob));
-    for (const [volume, accesses] of policies.mesh.shared) {
-      const roots = policies.volumePaths(volume);
-      const { rules, branches } = alone.at(roots);
-      const isInside = stems.some((stem) => roots.some((root) => startsWith(stem, root)));
-      if (!isInside && rules.length === 0 && branches.length === 0) continue;
-      const path = pathOf(roots[0]);
-      const unhindered = [...accesses].filter(([name, access]) =>
-        OF_REPLICA[access].some((action) => governs(rule, action)) &&
-        concerns(rule, peer(name), this.policy.roles) &&
-        may(peer(name), "sync", () => path, this.policy.at(roots)).effect !== "deny"
-      ).map(([name]) => name);
-      const named = unhindered.filter((name) => concerns(rule, peer(name), this.policy.roles, true));
-      if (named.length > 0) {
-        const remedy = governs(rule, "read") ? "--with" : "--read-only";
-        yield {
-          text:
-            `${
-              named.join(", ")
-            } can get round it by a replica of the shared volume ${volume}, which no rule on paths reaches. ` +
-            `Move the files to another volume, narrow the share with lux9 share ${volume} ${remedy}, or deny sync on ${path}`,
-          isFatal: true,
-        };
-      } else if (unhindered.length > 0) yield { text: beyondRules(volume, path), isFatal: false };
+    for (const [volume, accesses] of this.node.policies.mesh.shared) {
+      const { path, unhindered, named } = replicasBeside(
+        this.node.policies,
+        this.policy,
+        { rule, glob },
+        volume,
+        accesses,
+      );
+      if (named.length > 0) yield { text: getsRoundText(rule, named, volume, path), isFatal: true };
+      else if (unhindered.length > 0) yield { text: beyondRules(volume, path), isFatal: false };
     }
   }
 }
@@ -144,12 +112,4 @@ export function unknownName(node: ServiceContext, who: string, isAgreed = false)
 
 export function beyondRules(volume: string, path: string): string {
   return `the volume ${volume} is shared, and rules on paths do not reach a member's own replica: sync on ${path} decides, for the whole volume`;
-}
-
-export function startsWith(path: readonly string[], top: readonly string[]): boolean {
-  return top.every((name, i) => name === path[i]);
-}
-
-function peer(name: string): Subject {
-  return { name: `node:${name}`, standing: "claimed", exports: [] };
 }

@@ -129,7 +129,10 @@ function isPresent(members: ReadonlyMap<Key, Member>, key: Key): boolean {
  * A member's access to a volume; undefined for none. Relays have none, and guests only to their own volume. Readers only read,
  * as do all but the sharer if the share is read-only.
  */
-export function accessTo(volume: SharedVolume, member: Member): "write" | "read" | undefined {
+export function accessTo(
+  volume: Pick<SharedVolume, "sharer" | "with" | "guests" | "isReadOnly">,
+  member: Member,
+): "write" | "read" | undefined {
   if (member.removed || member.role === "relay" && !volume.guests?.has(member.key)) return undefined;
   if (member.key !== volume.sharer && volume.with?.has(member.key) === false) return undefined;
   if (member.role === "reader" || member.only?.mayWrite === false) return "read";

@@ -28,6 +28,7 @@ import type { VolumeHost } from "./volume_host.ts";
 import { slowdown } from "../../../lib/time/slowdown.ts";
 import { findShare } from "../../../lib/text/mesh_names.ts";
 import { changedTerms, checkMaySubscribe, shareStatus, type TermsChange } from "./share_terms.ts";
+import { formerTerms } from "./former_terms.ts";
 
 const GATHER_MS_PER_MEMBER = 40;
 const GATHER_MS_MIN = 1000;
@@ -62,7 +63,7 @@ export class MeshVolumes implements MeshPart {
         with: one.with ?? null,
         readOnly: one.readOnly ?? false,
         require: one.require ?? null,
-      }),
+      }, { isDeclared: true }),
   });
   readonly #options: MeshVolumesOptions;
   #gathering: ReturnType<typeof setTimeout> | undefined;
@@ -89,14 +90,18 @@ export class MeshVolumes implements MeshPart {
     this.#tellPolicies();
   }
 
-  /** Shares a volume of this node, or changes the named terms of its share. */
-  async share(name: string, change: TermsChange): Promise<void> {
+  /**
+   * Shares a volume of this node, or changes the named terms of its share. A declared share is not refused for a denial,
+   * because the same edit of its entry may take the volume from another node.
+   */
+  async share(name: string, change: TermsChange, { isDeclared = false } = {}): Promise<void> {
     const { kept } = this.#mesh;
     const store = await this.#host.store(name);
     const volume = String(store.index.meta("volume"));
     const before = this.#volumesHere.find(([, own]) => own.name === name)?.[0];
     const present = before === undefined ? undefined : kept.membership.volumes.get(before);
-    const { others, isReadOnly, require } = changedTerms(present, change, (node) => kept.named(node).key);
+    const last = present ?? formerTerms(kept, volume);
+    const { others, isReadOnly, require } = changedTerms(last, change, (node) => kept.named(node).key);
     // Writing a list again would end the open invitations of guests.
     if (
       present && change.with === undefined && isReadOnly === present.isReadOnly && require === present.require
@@ -110,6 +115,8 @@ export class MeshVolumes implements MeshPart {
         `${guest.name} is a guest of another volume: leave it out, or revoke it and invite it as a member`,
       );
     }
+    const terms = { sharer: kept.key, ...present, with: others && new Set(others), isReadOnly };
+    if (!isDeclared) this.#host.checkShare?.(name, this.#accessesTo(terms));
     this.#claim(copyKey(store.index.meta("secret") as Uint8Array));
     kept.write({
       kind: "share",
@@ -534,17 +541,20 @@ export class MeshVolumes implements MeshPart {
   #tellPolicies(): void {
     const { kept } = this.#mesh;
     const { members, volumes } = kept.membership;
-    const others = kept.members.filter(({ key }) => key !== kept.key);
-    const accessesTo = (shared: SharedVolume | undefined) =>
-      new Map(others.flatMap((member) => {
-        const access = shared && accessTo(shared, member);
-        return access ? [[member.name, access] as const] : [];
-      }));
     this.#host.setMesh({
       roles: new Map(kept.members.map(({ name, role }) => [name, role])),
       names: new Set(members.values().flatMap(({ name, formerNames = [] }) => [name, ...formerNames])),
-      shared: new Map(this.#volumesHere.map(([id, { name }]) => [name, accessesTo(volumes.get(id))])),
+      shared: new Map(this.#volumesHere.map(([id, { name }]) => [name, this.#accessesTo(volumes.get(id))])),
     });
+  }
+
+  /** The access of each other member that has one, by its name. */
+  #accessesTo(terms: Parameters<typeof accessTo>[0] | undefined): Map<string, "read" | "write"> {
+    const { kept } = this.#mesh;
+    return new Map(kept.members.flatMap((member) => {
+      const access = terms && member.key !== kept.key && accessTo(terms, member);
+      return access ? [[member.name, access] as const] : [];
+    }));
   }
 
   /** Closes a replica that is on its own from now on. It receives nothing, so it accepts local changes again. */

@@ -10,6 +10,7 @@ import {
 } from "../../membership/mod.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import type { VolumeStatus } from "./status.ts";
+import type { Terms } from "./former_terms.ts";
 
 /** The terms that a command names. Undefined keeps a term, and null lifts it. */
 export interface TermsChange {
@@ -20,7 +21,7 @@ export interface TermsChange {
 
 /** The terms after a change. A kept list stays one of keys, so that it still has a removed node whose replacement is to come. */
 export function changedTerms(
-  present: SharedVolume | undefined,
+  present: Terms | undefined,
   change: TermsChange,
   keyOf: (node: string) => Key,
 ): { others?: Key[]; isReadOnly: boolean; require?: AttestationLevel } {

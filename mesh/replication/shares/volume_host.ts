@@ -36,6 +36,8 @@ export interface VolumeHost {
   copyFromVault?(id: OperationId, name: string, signal: AbortSignal): Promise<Key | undefined>;
   /** Whether the policies let this node exchange the volume with that node. */
   maySync(node: string, name: string): boolean;
+  /** Throws if these accesses of other members to the volume would undo a denial of the policies. */
+  checkShare?(name: string, accesses: ReadonlyMap<string, "read" | "write">): void;
   /** The present name of the member that has the rights which lux9.yaml gives to this name. */
   holderOf(written: string): string | undefined;
   /** Tells the policies each member's role, and which volumes are shared. */

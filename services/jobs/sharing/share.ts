@@ -141,7 +141,8 @@ export async function shareVolume(
     tree,
     ["share", name],
     { with: nodes && nodes.join(), "read-only": readOnly, require },
-    before && { with: before.with?.join(), "read-only": before.isReadOnly, require: before.require },
+    // Even without a share, the node may have the terms of an ended one to lift.
+    { with: before?.with?.join(), "read-only": before?.isReadOnly, require: before?.require },
   );
   const { volumes, invitations } = await meshStatusOf(tree);
   const after = volumes.find(({ here }) => here?.name === name);

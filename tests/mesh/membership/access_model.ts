@@ -30,6 +30,7 @@ export class AccessModel {
   #certain = new Set();
   #readers = new Set();
   #taxes = { nodes: undefined, isReadOnly: false };
+  #isUnshared = false;
   #hasDeleted = false;
   #hasGuest = false;
   #marks = 0;
@@ -66,15 +67,19 @@ export class AccessModel {
     const some = random.pick([["beta"], ["gamma"], MEMBERS]);
     const one = random.pick(MEMBERS);
     const isServed = this.#yaml().mounts?.some(({ at }) => at === "/books");
-    const isShared = this.#taxes.nodes !== undefined;
+    const isShared = this.#taxes.nodes !== undefined && !this.#isUnshared;
     const books = rights(OTHERS, BOTH, "books");
     return {
       "share --with": () => this.#share({ nodes: some }, ...some.flatMap((name) => ["--with", name])),
       "share --with all": () => this.#share({ nodes: MEMBERS }, "--with", "all"),
-      ...isShared && {
+      // The terms outlast an unshare.
+      ...this.#taxes.nodes !== undefined && {
         "share --read-only": () => this.#share({ isReadOnly: true }, "--read-only"),
         "share --no-read-only": () => this.#share({ isReadOnly: false }, "--no-read-only"),
         "share again": () => this.#share({}),
+      },
+      ...isShared && {
+        "unshare": () => this.#unshare(),
         "delete a file": () => this.#deleteFile(),
       },
       ...isShared && !this.#hasGuest && { "invite --only": () => this.#inviteGuest() },
@@ -163,7 +168,15 @@ export class AccessModel {
     const ends = without(rights(MEMBERS, BOTH, "taxes"), gives);
     const mayEnd = named.nodes ? ["guest read taxes"] : [];
     const effect = await this.#run({ gives, ends, mayEnd }, "share", "taxes", ...flags);
-    if (effect) this.#taxes = terms;
+    if (!effect) return undefined;
+    this.#taxes = terms;
+    this.#isUnshared = false;
+    return effect;
+  }
+
+  async #unshare() {
+    const effect = await this.#run({ ends: rights(OTHERS, BOTH, "taxes") }, "unshare", "taxes");
+    if (effect) this.#isUnshared = true;
     return effect;
   }
 
