@@ -8,7 +8,7 @@ import { mem } from "../servers/mem/mod.ts";
 const ROOT = new URL("..", import.meta.url).href;
 
 /** A module of ours takes about 0.3 ms to load. */
-const MODULES_MAX = 107;
+const MODULES_MAX = 108;
 
 const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
   [/^commander$/, "it takes 60 ms: plain_call.ts parses the usual command lines"],

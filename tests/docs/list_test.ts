@@ -1,5 +1,6 @@
 /** docs/examples/list, with the commands of its README. */
 import assert from "node:assert/strict";
+import { exists } from "../../os/mod.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { npmFolder } from "../bench/npm_folder.ts";
 import { HttpRig } from "../http/rig.ts";
@@ -22,9 +23,8 @@ browserTest("a browser and jq edit one list on two nodes, and a translator rende
     (which("jq") && await npmFolder(copy, dependencies) ? undefined : "needs jq and npm");
   if (missing) return console.log(`SKIP ${name}: ${missing}`);
   const readme = await Deno.readTextFile(`${PROJECT}/README.md`);
-  const [addServer, createList, addBread, rendered] = readme.matchAll(/```\w+\n(.*?)```/gs).map(([, block]) =>
-    block
-  );
+  const blocks = readme.matchAll(/```\w+\n(.*?)```/gs).map(([, block]) => block);
+  const [addServer, createList, approve, addBread, rendered] = blocks;
   for (const file of ["app.js", "index.html"]) await Deno.copyFile(`${PROJECT}/${file}`, `${copy}/${file}`);
   const port = freePort();
   // The project's own esbuild has the same version, and its program is already installed.
@@ -66,6 +66,8 @@ browserTest("a browser and jq edit one list on two nodes, and a translator rende
   page.setDefaultTimeout(2 * WAIT_MS);
   await page.goto(address);
   await page.getByLabel("milk").waitFor();
+  await until("beta has the recipe", () => exists(`${tree}/data/list.md.fn`), WAIT_MS);
+  await shell(beta.home, `cd "${beta.home}"\n${approve}`);
   await shows("- [ ] milk\n");
   await shell(beta.home, addBread);
   await page.getByLabel("bread").waitFor();

@@ -12,7 +12,7 @@ const MODULES = [
   "mesh/remote_trees/mounts/testing/nodes.ts",
   "node/config/mod.ts",
   "services/exported/service.ts",
-  "services/base/listeners/service.ts",
+  "services/listeners/service.ts",
   "services/tree.ts",
 ];
 
