@@ -120,7 +120,8 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
       return [
         source("Folder to share", subject),
         oneOf("Share it with", {
-          ...shares.some((one) => one.with) && { "The same nodes as before, or all if it is new": undefined },
+          // This comes first, since an ended share keeps its nodes too, and the page does not know those.
+          "The same nodes as before, or all if it is new": undefined,
           "All nodes, also future ones": h("input", { type: "checkbox", name: "with", value: "all", checked: true, hidden: true }),
           ...others.length > 0 &&
             {
