@@ -2,6 +2,7 @@ import { checkCondition, type FileInfo, type Files, isRacyTag, matches } from ".
 import { conditionOf, secondsOf } from "./conditions.ts";
 import { HttpError } from "./errors.ts";
 import { mediaType } from "./media_type.ts";
+import { isSentVersion, noteSent } from "./sent_versions.ts";
 
 /** Up to this a file is read at once, which costs less than a stream. */
 const SMALL_BYTES = 64 * 1024;
@@ -31,13 +32,14 @@ export async function sendFile(
     if (!isRacyTag(info.etag)) headers["last-modified"] = new Date(info.modified).toUTCString();
     headers["cache-control"] = "private, no-cache";
     headers["accept-ranges"] = "bytes";
-    if (isCached(request, info)) return new Response(null, { status: 304, headers });
+    if (isCached(request, files, info)) return new Response(null, { status: 304, headers });
     const range = rangeOf(request, info);
     const [start, end] = range ?? [0, info.size];
     if (range) headers["content-range"] = `bytes ${start}-${end - 1}/${info.size}`;
     headers["content-length"] = String(end - start);
     const init = { status: range ? 206 : 200, headers };
     if (request.method === "HEAD") return new Response(null, init);
+    if (!range) noteSent(files, info, info.etag);
     if (end - start <= SMALL_BYTES) {
       const bytes = await opened.file.readBytes(start, end - start);
       if (bytes.length === end - start) return new Response(bytes as Uint8Array<ArrayBuffer>, init);
@@ -56,14 +58,13 @@ async function begun(stream: ReadableStream<Uint8Array>): Promise<ReadableStream
   return stream.pipeThrough(new TransformStream({ start: (rest) => value && rest.enqueue(value) }));
 }
 
-function isCached(request: Request, info: FileInfo): boolean {
+function isCached(request: Request, files: Files, info: FileInfo): boolean {
   const { ifNoneMatch, ...others } = conditionOf(request);
   checkCondition(others, info.path, info);
   if (ifNoneMatch === "*") return true;
   if (ifNoneMatch) return matches(ifNoneMatch.filter((tag) => !isRacyTag(tag)), info);
-  // Equality, as in nginx: a restored file is older, and yet has changed.
   const since = secondsOf(request.headers.get("if-modified-since"));
-  return since !== undefined && since === Math.floor(Date.parse(info.modified) / 1000);
+  return since !== undefined && isSentVersion(files, info, since);
 }
 
 /** Start and end, the end excluded. Several ranges, or one that is not valid, get the whole file (14.2). */

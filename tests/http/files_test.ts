@@ -14,6 +14,20 @@ for (const data of ["volume", "folder"] as const) {
     const post = (verb: string, json: object) => rig.fetch(`/api/v1/${verb}`, { json });
     const { etag } = JSON.parse(await expect(201, put(rig, "/data/a", "0123456789")));
 
+    await t.step("a date confirms no copy of another version with the same second", async () => {
+      const date = "Tue, 03 Jan 2023 09:00:00 GMT";
+      const save = (text) =>
+        rig.fetch(`${FILES}/data/dated?modified=2023-01-03T09:00:00Z`, { method: "PUT", body: text });
+      const ask = () => rig.fetch(`${FILES}/data/dated`, { headers: { "if-modified-since": date } });
+      await expect(201, save("old"));
+      assert.equal(await expect(200, ask()), "old");
+      await expect(304, ask());
+      await expect(200, save("new"));
+      // Another copy of the old text may exist, so the date stays unusable.
+      for (const _ of [1, 2]) assert.equal(await expect(200, ask()), "new");
+      await tree.remove("/data/dated");
+    });
+
     await t.step("ranges and conditions follow RFC 9110", async () => {
       const ask = (headers: Record<string, string>) => rig.fetch(`${FILES}/data/a`, { headers });
       for (const [range, text] of [["2-4", "234"], ["7-", "789"], ["-2", "89"], ["8-99", "89"]]) {
