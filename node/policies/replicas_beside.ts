@@ -35,10 +35,17 @@ export function replicasBeside(
   const stems = policies.namespace.aliases.ofPath(stemOf(glob));
   const isInside = stems.some((stem) => roots.some((root) => startsWith(stem, root)));
   if (!isInside && rules.length === 0 && branches.length === 0) return { path, unhindered: [], named: [] };
+  const maySync = (name: string, by: Policy) =>
+    may(peer(name), "sync", () => path, by.at(roots)).effect !== "deny";
+  // A member that this node syncs with passes the files on, and knows only the agreed rules.
+  const isPassedOn = accesses.keys().some((name) => maySync(name, policy));
+  const binding = isPassedOn
+    ? new Policy(policy.rules.filter(({ isAgreed }) => isAgreed), policy.roles)
+    : policy;
   const unhindered = [...accesses].filter(([name, access]) =>
     OF_REPLICA[access].some((action) => governs(rule, action)) &&
     concerns(rule, peer(name), policy.roles) &&
-    may(peer(name), "sync", () => path, policy.at(roots)).effect !== "deny"
+    maySync(name, binding)
   ).map(([name]) => name);
   const named = unhindered.filter((name) => concerns(rule, peer(name), policy.roles, true));
   return { path, unhindered, named };
@@ -67,7 +74,7 @@ export function getsRoundText(rule: Rule, nodes: readonly string[], volume: stri
   const remedy = governs(rule, "read") ? "--with" : "--read-only";
   const names = nodes.join(", ");
   return `${names} can get round it by a replica of the shared volume ${volume}, which no rule on paths reaches. ` +
-    `Move the files to another volume, narrow the share with lux9 share ${volume} ${remedy}, or deny sync on ${path}`;
+    `Move the files to another volume, narrow the share with lux9 share ${volume} ${remedy}, or deny sync on ${path} in /agreed/policies`;
 }
 
 export function startsWith(path: readonly string[], top: readonly string[]): boolean {

@@ -50,7 +50,9 @@ Deno.test("a denial that cannot work is refused with its correction, and no othe
     [deny("write", "node:beta", "/data"), /lux9 share data --read-only/],
     [deny("write", "node:gamma", "/data")],
     [deny("read", "node:delta", "/data/private")],
-    [deny("all", "node:beta", "/data")],
+    [deny("all", "node:beta", "/data"), /beta can get round it .* in \/agreed\/policies/],
+    [deny("all", "[node:beta, node:gamma]", "/data")],
+    [deny("sync", "node:beta", "/data")],
     [deny("compute", "node:beta", "/data")],
     [deny("read", "everyone", "/data/private")],
   ];
@@ -82,4 +84,11 @@ Deno.test("a stored policy with such a denial stays in force, and fails the chec
   assert.deepEqual(unsentStages({ lines: await problems() }, { done: new Set(), failed: new Set() }), []);
   await node.rule({ deny: "read", who: ["eve", "node:beta"], path: "/data/f" });
   assert.deepEqual(await problems(), []);
+});
+
+Deno.test("a denial of sync holds against other replicas if it is agreed", async () => {
+  await using node = await ruledNode();
+  await node.owner.mkdir("/agreed/policies").catch(() => {});
+  node.policies.setMesh(MESH);
+  assert.equal(await refusalOf(node, deny("all", "node:beta", "/data"), "/agreed/policies"), "");
 });
