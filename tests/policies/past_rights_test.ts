@@ -6,8 +6,9 @@ Deno.test("other users need today's permission to read a file in a snapshot", as
   await using node = await ruledNode("mounts: [{ at: /data, volume: data }]");
   const { owner } = node;
   const eve = await node.as("eve");
-  const names = ["open", "deleted", "closed", "saved", "moved", "dir/file"];
+  const names = ["open", "deleted", "closed", "saved", "moved", "dir/file", "replaced/file"];
   await owner.mkdir("/data/dir", 0o755);
+  await owner.mkdir("/data/replaced", 0o755);
   await owner.mkdir("/data/private", 0o700);
   for (const name of names) await owner.writeFile(`/data/${name}`, name, 0o644);
   await owner.writeFile("/ctl", "snapshot create data then\n");
@@ -23,7 +24,10 @@ Deno.test("other users need today's permission to read a file in a snapshot", as
   await owner.writeFile("/data/saved", "as a new file", 0o600);
   await owner.rename("/data/moved", "/data/private/moved");
   await owner.setattr("/data/dir", { mode: 0o700 });
-  assert.deepEqual(await readableBy(eve), ["open", "deleted"]);
+  await owner.remove("/data/replaced/file");
+  await owner.remove("/data/replaced");
+  await owner.writeFile("/data/replaced", "a file, which nobody may enter", 0o644);
+  assert.deepEqual(await readableBy(eve), ["open", "deleted", "replaced/file"]);
   assert.deepEqual(await readableBy(owner), names);
   assert.equal((await owner.stat("/snap/data/then/closed")).mode & 0o777, 0o644);
 });

@@ -28,7 +28,9 @@ export function withPresentRights(past: Past, store: VolumeStore, permits: Permi
       const edge = index.edge(row.ino, name, seq);
       row = edge && index.node(edge.ino, seq);
     }
-    return row === undefined || permits(row, user, wanted);
+    // A file that has taken a directory's name says nothing about who may enter that directory.
+    if (row === undefined || wanted === Want.EXEC && (row.mode & S.IFMT) !== S.IFDIR) return true;
+    return permits(row, user, wanted);
   }
 
   function narrowed(node: SnapshotNode, attr: Attr, user: User): Attr {
