@@ -9,7 +9,7 @@ import { eventually } from "../../support/slowness.ts";
 
 const MESH_YAML = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false, relay: false}';
 const FILL = `mkdir -p "$1/sub/empty"; cd "$1"; echo one >a; ln a sub/hard; ln -s ../a sub/soft; mkfifo fifo
-  seq 100000 >large; echo two >"$(printf 'gr\\366\\337e')"; chmod 400 large; chmod 750 .`;
+  seq 100000 >large; echo two >"$(printf 'gr\\366\\337e')"; chmod 400 large; chmod 1700 .`;
 /** Names, types, modes, times and contents. */
 const DESCRIBE =
   `cd "$1"; { find . -printf '%p %M %l\\n'; find . -type f -printf '%p %n %T@\\n' -exec cksum {} +; } | sort`;
