@@ -16,6 +16,7 @@ import { requireDirectOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
 import type { NestedFolder } from "./nested_folders.ts";
 import type { BackedUpFolder } from "./folder_reports.ts";
+import { splitLines } from "../../lib/text/words.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -130,6 +131,7 @@ export const folders = declareService({
         "folders.ctl": {
           mode: 0o200,
           isListed: false,
+          splitLines,
           async command(line, by) {
             checkAccess(by);
             await starting;

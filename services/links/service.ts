@@ -11,6 +11,7 @@ import { volumes } from "../volumes/service.ts";
 import { folders } from "../folders/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
 import { ownClient } from "../../node/service/own_client.ts";
+import { splitLines } from "../../lib/text/words.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -61,6 +62,7 @@ export const links = declareService({
         "links.ctl": {
           ...hidden,
           mode: 0o600,
+          splitLines,
           async answer(line, call) {
             checkAccess(call);
             const answer = await (await load()).answerLinks(await loaded(), node.configuration, line);

@@ -8,6 +8,7 @@ import { vaults } from "../vaults/service.ts";
 import { volumes } from "../volumes/service.ts";
 import { policyFiles } from "../policies/service.ts";
 import { advice } from "../advice/service.ts";
+import { splitLines } from "../../lib/text/words.ts";
 
 const load = (): Promise<typeof import("./node_overview.ts")> =>
   import(import.meta.resolve("./node_overview.ts"));
@@ -76,6 +77,7 @@ export const overview = declareService({
         "overview.ctl": {
           ...hidden,
           mode: 0o200,
+          splitLines,
           command: async (line, call) => await (await forOwner(call)).command(line),
         },
         "routes.json": {

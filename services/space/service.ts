@@ -2,6 +2,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { requireUnscopedOwner } from "../../node/users/mod.ts";
 import { mesh } from "../mesh/service.ts";
 import { volumes } from "../volumes/service.ts";
+import { splitLines } from "../../lib/text/words.ts";
 
 const load = (): Promise<typeof import("./size_answers.ts")> =>
   import(import.meta.resolve("./size_answers.ts"));
@@ -33,6 +34,7 @@ export const space = declareService({
         "volumes.size": {
           mode: 0o600,
           isListed: false,
+          splitLines,
           async answer(line, call) {
             requireUnscopedOwner(call);
             const host = { mesh: mesh.running, store: (name: string) => volumes.store(name) };

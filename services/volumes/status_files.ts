@@ -5,6 +5,7 @@ import type { Service } from "../../node/service/declaration.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { isOwnerByName } from "../../node/users/mod.ts";
 import type { MountPoints } from "./mount_points.ts";
+import { splitLines } from "../../lib/text/words.ts";
 
 /** The files that describe the volumes: `/volumes`, `/volumes.json` and, for the owner, `/volumes.query`. */
 export function statusFiles(
@@ -26,6 +27,7 @@ export function statusFiles(
     "volumes.query": {
       mode: 0o600,
       isListed: false,
+      splitLines,
       async answer(line, { user }) {
         // The answers name every file that a volume ever had, whatever the policies say of it.
         if (!isOwnerByName(user, owner)) {
