@@ -366,6 +366,34 @@ Deno.test("plain folders", async (t) => {
     }
   });
 
+  await t.step(
+    "files that a rename in the folder takes from their rule wait for a confirmation",
+    async () => {
+      const shown = {
+        ".lux9ignore": "a/conf/*key\n*.log",
+        "a/conf/.lux9ignore": "!/pubkey",
+        "a/conf/page": "1",
+      };
+      const f = await lab.folder({ ...shown, "a/conf/key": "private", "a/conf/x.log": "private" }).add();
+      await f.whilePaused(() => {
+        f.write("a/conf/pubkey", "public");
+        Deno.renameSync(f.at("a/conf"), f.at("config"));
+        Deno.removeSync(f.at("a"));
+      });
+      const { reason } = await f.whilePaused(() => undefined);
+      const sent = Object.keys(await f.inTree()).sort();
+      assert.deepEqual(sent, [".lux9ignore", "config/.lux9ignore", "config/page", "config/pubkey"]);
+      assert.match(reason!, /not sent: config.key\. .*lux9 folder confirm/);
+      await f.order("confirm");
+      assert.equal((await f.inTree())["config/key"], "private");
+
+      const watched = await lab.folder({ ".lux9ignore": "conf/key", "conf/key": "private" }).add();
+      Deno.renameSync(watched.at("conf"), watched.at("config"));
+      await until("the file waits", async () => /config.key/.test((await watched.status()).reason ?? ""));
+      assert.deepEqual(Object.keys(await watched.inTree()), [".lux9ignore"]);
+    },
+  );
+
   await t.step("files that Syncthing's rules exclude wait until they are ignored or confirmed", async () => {
     for (const name of [".stignore", ".lux9ignore"]) {
       const sent = { [name]: "(?i)private\n#include more", more: "*.{pem,key}", "d/letter": "1" };

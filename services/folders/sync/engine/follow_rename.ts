@@ -23,8 +23,10 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
   for (const from of index.pathsOf(side, entry.id)) {
     if (index.get(from)?.kind !== entry.kind || path.startsWith(`${from}/`)) continue;
     if (side === "folder" && !disk.keepsNames && !resembles(pass, name, from)) continue;
-    // A directory may look empty because its files have not arrived. Moving it to the trash must not take those along.
     if (side === "folder" && entry.kind === "directory") {
+      // This comes first, since a directory that is not renamed in the tree is copied.
+      await holdIgnored(pass, from, path, { isMoved: true });
+      // A directory may look empty because its files have not arrived. Moving it to the trash must not take those along.
       if (backlog.filling.size > 0 || await pass.options.tree.isArriving()) return false;
     }
     // A database must not leave its journal behind, so both are copied and deleted instead.

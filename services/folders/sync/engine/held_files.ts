@@ -1,6 +1,7 @@
 /**
- * Keeps files on this node that their user believes to be ignored: those whose rule another node has ended, and those that
- * Syncthing's rules exclude. A sent file cannot be taken back, so they wait until they are ignored again or confirmed.
+ * Keeps files on this node that their user believes to be ignored: those whose rule a rename or another node has ended,
+ * and those that Syncthing's rules exclude. A sent file cannot be taken back, so they wait until they are ignored again
+ * or confirmed.
  */
 import { attempt, type Disk } from "../disk/disk.ts";
 import { childOf, split } from "../entry.ts";
@@ -14,7 +15,7 @@ import { isIgnoredByChance } from "./git/git.ts";
 import type { Pass } from "./pass.ts";
 
 const REASONS = {
-  "was ignored": "It was ignored until a change from the volume ended its rule, and is not sent",
+  "was ignored": "It was ignored until a rename or a change from the volume ended its rule, and is not sent",
   syncthing:
     "A rule in Syncthing's syntax has excluded it, so it is not sent. Lux9 follows .lux9ignore, in git's syntax",
 };
@@ -41,11 +42,18 @@ export function checkNotHeld(
 
 /**
  * Call it before the tree changes the rules of the directory `top`, or moves it to `movedTo`. It durably holds all names below
- * that are ignored now. The next visit ends the holds of those that still are.
+ * that are ignored now. The next visit ends the holds of those that still are. With `isMoved`, the user has made the move already.
  */
-export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promise<void> {
+export async function holdIgnored(
+  pass: Pass,
+  top: string,
+  movedTo = top,
+  { isMoved = false } = {},
+): Promise<void> {
   const { disk, index, only, exclusions } = pass.options;
   let hasHeld = false;
+  const onDisk = (path: string) =>
+    isMoved && path.length >= top.length ? movedTo + path.slice(top.length) : path;
   function keep(path: string, hold: Hold): void {
     index.setHold(movedTo + path.slice(top.length), hold);
     hasHeld = true;
@@ -57,7 +65,7 @@ export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promi
   ): Promise<void> {
     let names = new Set<string>();
     try {
-      names = disk.list(dir);
+      names = disk.list(onDisk(dir));
     } catch (thrown) {
       if (errnoOf(thrown) === Errno.EACCES && dir.length > top.length && !index.stamps(dir)) {
         // A directory that was never readable must not block the change for good, so it is held as a whole.
@@ -66,8 +74,9 @@ export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promi
     }
     // The neighbours of a single linked name have no say.
     if (dir !== "" || only === undefined) {
-      rules = rulesIn(disk, dir, names, rules, exclusions);
-      syncthing = [...syncthing, ...syncthingRulesIn(disk, dir, names)];
+      rules = rulesIn(disk, dir, names, rules, exclusions, onDisk(dir));
+      // Rules that have moved apply at their new place.
+      if (onDisk(dir) === dir) syncthing = [...syncthing, ...syncthingRulesIn(disk, dir, names)];
     }
     if (dir.length < top.length) {
       const end = top.indexOf("/", dir.length + 1);
@@ -76,7 +85,7 @@ export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promi
     for (const name of names) {
       await pass.yieldIfDue();
       const path = childOf(dir, name);
-      const isDirectory = disk.find(path)?.kind === "directory";
+      const isDirectory = disk.find(onDisk(path))?.kind === "directory";
       const isIgnored = [rules, exclusions.patterns].some((one) =>
         one?.ignores(path, isDirectory) && !isIgnoredByChance(pass, one, path, isDirectory)
       );

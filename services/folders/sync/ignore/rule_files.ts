@@ -11,18 +11,19 @@ import { hasSyncthingSyntax, SyncthingRules } from "./syncthing_rules.ts";
 export const SYNCTHING_FILE = ".stignore";
 const SYNCTHING_MARKER = ".stfolder";
 
-/** Adds the rules that a directory with these names has on the disk now. */
+/** Adds the rules that a directory with these names has on the disk now. `movedTo` is its path there, if that is another. */
 export function rulesIn(
   disk: Disk,
   dir: string,
   names: ReadonlySet<string>,
   above: IgnoreRules | undefined,
   exclusions: Exclusions,
+  movedTo = dir,
 ): IgnoreRules | undefined {
   let rules = above;
   for (const name of [...names].filter(holdsRules).sort().reverse()) {
     rules = new IgnoreRules(
-      readText(disk, childOf(dir, name)) ?? "",
+      readText(disk, childOf(movedTo, name)) ?? "",
       dir,
       rules,
       exclusions.waivesRulesIn(dir),
