@@ -120,7 +120,12 @@ async function invite(
     );
     if (replace !== undefined) {
       const isRevoked = inviter.members.some(({ name }) => name === replace);
-      if (isRevoked) await reportCancelled(tree, invitationsEndingWith(inviter, replace));
+      if (isRevoked) {
+        note(
+          `${replace} is removed from the mesh now. The node that joins with this invitation takes its name`,
+        );
+        await reportCancelled(tree, invitationsEndingWith(inviter, replace));
+      }
       await warnAfterRevocation(tree, replace, { isReplaced: true });
     }
     if (inviter.forward !== undefined) {
