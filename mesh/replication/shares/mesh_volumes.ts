@@ -27,7 +27,13 @@ import { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
 import { slowdown } from "../../../lib/time/slowdown.ts";
 import { findShare } from "../../../lib/text/mesh_names.ts";
-import { changedTerms, checkMaySubscribe, shareStatus, type TermsChange } from "./share_terms.ts";
+import {
+  changedTerms,
+  checkMayShare,
+  checkMaySubscribe,
+  shareStatus,
+  type TermsChange,
+} from "./share_terms.ts";
 import { formerTerms } from "./former_terms.ts";
 
 const GATHER_MS_PER_MEMBER = 40;
@@ -105,7 +111,10 @@ export class MeshVolumes implements MeshPart {
     // Writing a list again would end the open invitations of guests.
     if (
       present && change.with === undefined && isReadOnly === present.isReadOnly && require === present.require
-    ) return;
+    ) {
+      if (!isDeclared) checkMayShare(kept.membership, kept.self!, present);
+      return;
+    }
     const guest = kept.members.find(({ key, only }) =>
       only && only.share !== before && others?.includes(key)
     );

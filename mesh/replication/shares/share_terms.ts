@@ -32,6 +32,15 @@ export function changedTerms(
   };
 }
 
+/** Throws EACCES unless this node owns the share or is an admin. */
+export function checkMayShare(membership: Membership, self: Member, shared: SharedVolume): void {
+  if (self.role === "admin" || self.key === shared.sharer) return;
+  const { name, removed } = membership.members.get(shared.sharer)!;
+  const who = removed ? "an admin" : `its owner ${name} or an admin`;
+  const state = accessTo(shared, self) === undefined ? "is not shared with this node" : "is shared already";
+  throw new NineError("EACCES", `${shared.name} ${state}, and only ${who} can change who gets it`);
+}
+
 /** Throws EACCES, with the remedy, unless this node may have a replica. */
 export function checkMaySubscribe(membership: Membership, self: Member, shared: SharedVolume): void {
   if (accessTo(shared, self) === undefined) {
