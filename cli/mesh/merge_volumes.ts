@@ -146,12 +146,16 @@ async function effectOn(
   return hash !== "" && packedRefs.includes(`${hash} ${name}\n`) ? "none" : "changes";
 }
 
+async function textOf(file: CopyLocation, bytesMax: number): Promise<string> {
+  return new TextDecoder().decode(await startOf(file, bytesMax));
+}
+
 /** The start of a regular file; empty for anything else. */
-async function textOf({ side, path }: CopyLocation, bytesMax: number): Promise<string> {
+export async function startOf({ side, path }: CopyLocation, bytesMax: number): Promise<Uint8Array> {
   const attr = await side.stat(path, false);
-  if (attr === undefined || (attr.mode & S.IFMT) !== S.IFREG) return "";
+  if (attr === undefined || (attr.mode & S.IFMT) !== S.IFREG) return new Uint8Array();
   await using source = await side.source(path, attr.size);
-  return new TextDecoder().decode(await readWhole(source, new Uint8Array(Math.min(attr.size, bytesMax))));
+  return await readWhole(source, new Uint8Array(Math.min(attr.size, bytesMax)));
 }
 
 async function compare(source: CopyLocation, target: CopyLocation): Promise<"absent" | "same" | "differs"> {

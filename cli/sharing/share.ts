@@ -79,7 +79,8 @@ A new share is for all nodes, unless --with names some. Sharing again changes
 only the terms that you name, and --with replaces the list of nodes.
 
 Without --sync, a folder (written with a slash) is copied into a new volume only
-once, and later changes in the folder are not shared.
+once, and later changes in the folder are not shared. The copy leaves out the
+files that .lux9ignore excludes.
 
 ${THIN_HELP}
 
@@ -199,7 +200,7 @@ async function checkCopy(tree: Tree, name: string, folder: string, options: Opti
   });
 }
 
-/** A new volume with all that is in a folder. */
+/** A new volume with the files of a folder. */
 async function importFolder(tree: Tree, folder: string, options: Options): Promise<string> {
   const { as, local } = options;
   await checkTerms(tree, options);
@@ -218,7 +219,7 @@ async function importFolder(tree: Tree, folder: string, options: Options): Promi
   await checkCopy(tree, name, source.path, options);
   await createVolumeFor(tree, name, source.path);
   await keepLocal(tree, name, local);
-  await copyIntoVolume(source, tree, `/vol/${name}`);
+  await copyIntoVolume(source, tree, name, `/vol/${name}`);
   print(`Copied ${visible(folder)} into the volume ${name}, at /vol/${name}`);
   print(`Only the volume is shared: later changes in ${visible(folder)} will not reach it`);
   if (Deno.stderr.isTerminal()) {

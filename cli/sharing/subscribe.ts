@@ -6,6 +6,7 @@ import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import { homeOf } from "../base/home.ts";
 import {
   checkAdoptable,
+  checkFolderUnignored,
   homeForPlacement,
   isCommitted,
   placementOf,
@@ -14,7 +15,7 @@ import {
 } from "./placements/mod.ts";
 import { orderIfKept } from "../mesh/last_copy.ts";
 import { orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
-import { takeUpFolder, takeUpVolume } from "./placements/take_up.ts";
+import { checkVolumeUnignored, takeUpFolder, takeUpVolume } from "./placements/take_up.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { print, visible } from "../base/output.ts";
@@ -104,6 +105,8 @@ function subscribeWithSteps(tree: Tree, typed: string, options: Options): Promis
     shownAt: (folder) => readPlacements(home!).find((one) => one.folder === folder && isCommitted(one)),
     isShown: (id) => placementOf(home, id) !== undefined,
     checkAdoptable: (folder, name) => checkAdoptable(home!, folder, name),
+    checkFolderUnignored: (folder, name) => checkFolderUnignored(tree, folder, name, options.local),
+    checkVolumeUnignored: (id, name) => checkVolumeUnignored(tree, id, name, options.local),
     whileUnmounted: (id, act) => whileUnmounted(tree, home!, placementOf(home, id)!, act),
     takeUpVolume: (id, name) => takeUpVolume(tree, home, id, name),
     takeUpFolder: (folder, volume) => takeUpFolder(tree, home!, folder, volume),

@@ -8,6 +8,12 @@ export {
   unmountPlacements,
 } from "./mounting.ts";
 export { isCommitted, markShared, readPlacements } from "./placements.ts";
-export { adoptFolder, checkAdoptable, isShared, replaceFolder } from "./replace_folder.ts";
+export {
+  adoptFolder,
+  checkAdoptable,
+  checkFolderUnignored,
+  isShared,
+  replaceFolder,
+} from "./replace_folder.ts";
 export { placementToRestore, restoreFolder } from "./restore_folder.ts";
 export { homeForPlacement, placementOf, removeShownFolder, whileUnmounted } from "./shown_folder.ts";

@@ -1,5 +1,6 @@
 import { createVolumeFor } from "../../../services/jobs/folders/privacy.ts";
 import { copyIntoVolume } from "../copy_into_volume.ts";
+import { loadIgnoredFiles } from "../load_ignored_files.ts";
 import { accessSync, constants, lstatSync } from "node:fs";
 import { dirname } from "node:path";
 import type { CopyLocation, Tree } from "../../../9p/mod.ts";
@@ -62,6 +63,7 @@ export async function replaceFolder(tree: Tree, replacement: Replacement): Promi
   } else {
     checkReplaceable(home, folder);
     if (readPlacements(home).some((one) => one.name === name && one.folder !== folder)) throw taken(name);
+    await checkFolderUnignored(tree, folder, name, local);
     if (begun) writePlacement(home, { ...begun, stage: "copying" });
     const volume = await emptyVolume(tree, name, folder, begun);
     if (begun && begun.name !== name) removePlacement(home, begun);
@@ -72,7 +74,7 @@ export async function replaceFolder(tree: Tree, replacement: Replacement): Promi
     await keepLocal(tree, name, local);
     await copyAndSwap(tree, home, placement, async (source) => {
       const path = await pathOfVolume(tree, name);
-      await copyIntoVolume(source, tree, path);
+      await copyIntoVolume(source, tree, name, path);
       await using root = await tree.walk(path);
       await root.fsync();
     });
@@ -174,6 +176,17 @@ async function copyAndSwap(
   for (const program of residents) {
     warn(`${program} is still in ${aside}: change to ${folder} again`);
   }
+}
+
+/** Throws if the folder has ignored files that the volume `name` would not keep on this node. */
+export async function checkFolderUnignored(
+  tree: Tree,
+  folder: string,
+  name: string,
+  local: readonly string[] | undefined,
+): Promise<void> {
+  using side = machineSide();
+  await (await loadIgnoredFiles()).checkNoneIgnored(tree, { side, path: folder }, { name, local });
 }
 
 function refusal(folder: string, reason: string): Exit {

@@ -8,6 +8,7 @@ import { mergeInto } from "../../mesh/merge_volumes.ts";
 import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { exactName } from "../../../lib/text/mesh_names.ts";
 import { BEFORE } from "../../../services/jobs/sharing/subscribe.ts";
+import { loadIgnoredFiles } from "../load_ignored_files.ts";
 
 /** Merges the volume with the id `own` into the volume `name`. A folder that showed the first now shows the second. */
 export async function takeUpVolume(
@@ -40,6 +41,19 @@ export async function takeUpVolume(
   if (left !== undefined) await orderMesh(tree, ["unshare", exactName(volumes, left)]);
 }
 
+/** Throws if a merge into the volume `name` would take ignored files from the folder that shows the volume with the id `own`. */
+export async function checkVolumeUnignored(
+  tree: Tree,
+  own: string,
+  name: string,
+  local: readonly string[] | undefined,
+): Promise<void> {
+  const before = (await volumesOf(tree)).find(({ volume }) => volume === own);
+  if (before === undefined) return;
+  const source = { side: remoteSide(tree), path: await pathOfVolume(tree, before.name) };
+  await (await loadIgnoredFiles()).checkNoneIgnored(tree, source, { name, local });
+}
+
 /** Puts the files of a folder of this machine into the volume `name`, and the volume in its place. */
 export function takeUpFolder(
   tree: Tree,
@@ -55,7 +69,13 @@ export function takeUpFolder(
 
 async function addFiles(tree: Tree, source: CopyLocation, name: string, remark = ""): Promise<void> {
   const path = await pathOfVolume(tree, name);
-  const { added, beside } = await mergeInto(source, { side: remoteSide(tree), path }, BEFORE);
+  const { copyUnignored } = await loadIgnoredFiles();
+  const { added, beside } = await copyUnignored(
+    tree,
+    source,
+    { name },
+    (from) => mergeInto(from, { side: remoteSide(tree), path }, BEFORE),
+  );
   await using root = await tree.walk(path);
   await root.fsync();
   print(`${counted(added, "file")} of this node added${remark}`);

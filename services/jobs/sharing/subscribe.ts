@@ -42,6 +42,9 @@ export interface CommandSteps {
   shownAt(folder: string): { readonly volume: string } | undefined;
   isShown(id: string | undefined): boolean;
   checkAdoptable(folder: string, name: string): void;
+  /** These two throw if ignored files would vanish from a folder whose place the volume `name` takes. */
+  checkFolderUnignored(folder: string, name: string): Promise<void>;
+  checkVolumeUnignored(id: string, name: string): Promise<void>;
   whileUnmounted(id: string, act: () => Promise<void>): Promise<void>;
   takeUpVolume(id: string, name: string): Promise<void>;
   takeUpFolder(folder: string, volume: { name: string; isWritable: boolean }): Promise<void>;
@@ -95,6 +98,12 @@ export async function subscribeOn(
         `or have both volumes: lux9 subscribe ${volume} --receive-only --as OTHER`,
     );
   }
+
+  const addsFiles = shared?.access === "write" && !isReceiveOnly;
+  if (addsFiles && folder !== undefined && shown === undefined) {
+    await steps!.checkFolderUnignored(folder, name);
+  }
+  if (addsFiles && own !== undefined && steps!.isShown(own)) await steps!.checkVolumeUnignored(own, name);
 
   const goesOn = here?.name === name && (at === undefined || here.at.includes(at)) &&
     (folder !== undefined || options.sync !== undefined || isUnfinished || contents !== undefined ||

@@ -53,7 +53,16 @@ export function isIgnoredByChance(
   path: string,
   isDirectory: boolean,
 ): boolean {
-  const git = gitPathOf(pass, path);
+  return isHistoryIgnoredByChance(gitPathOf(pass, path), rules, path, isDirectory);
+}
+
+/** The same outside a pass. `git` is the path's place in its repository. */
+export function isHistoryIgnoredByChance(
+  git: GitPath | undefined,
+  rules: IgnoreRules,
+  path: string,
+  isDirectory: boolean,
+): boolean {
   return git !== undefined && HISTORY.test(git.rest) &&
     !rules.ignores(childOf(git.dir, "HEAD"), false) &&
     rules.ignores(childOf(git.dir, split(path)[1]), isDirectory) && !rules.ignoresByPath(path, isDirectory);
