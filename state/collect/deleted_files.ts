@@ -59,8 +59,8 @@ function* withoutHistory(db: DatabaseSync, contents: ContentWriter): Generator<s
 function contentsOfRows(db: DatabaseSync, contents: ContentWriter): ContentTally {
   const tally = new ContentTally(contents);
   for (const node of nodesIn(db)) tally.add(node.content);
-  for (const  of of["snapshots", "history"] as const) {
-    for (const { node } of pastRows(db, of)) tally.add(node.content);
+  for (const kind of ["snapshots", "history"] as const) {
+    for (const { node } of pastRows(db, kind)) tally.add(node.content);
   }
   return tally;
 }

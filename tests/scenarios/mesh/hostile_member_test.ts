@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { writeAll } from "../../../lib/io/write_all.ts";
 import { type Duplex, Errno, Tree } from "../../../9p/mod.ts";
 import { jsonBytes } from "../../../lib/json.ts";
+import { PREVIOUS_VERSION } from "../../../lib/previous_release.ts";
 import { type Kind, Net } from "../../../mesh/network/connections/mod.ts";
 import { packPeerFrame, PEER } from "../../../mesh/replication/anti_entropy/wire/peer_frames.ts";
 import { MEMBER } from "../../../mesh/runtime/member_protocol.ts";
@@ -80,6 +81,10 @@ Deno.test("a hostile member costs a node's clients and other members nothing", (
       await until("lux9 why names it", () => isNamed("/mesh", /no member/), 10_000);
     });
 
+    const about = (addresses: string[]) =>
+      frame(MEMBER.about, jsonBytes({ protocol: 1, version: PREVIOUS_VERSION, addresses }));
+    /** A node reads a member's other streams only after it has heard its version. */
+    const tellVersion = async () => writeAll(await net.connect(key, "member"), about([])).catch(() => {});
     const sync: Kind = `sync ${id}`;
     const hello = copyFrame(PEER.hello, { protocol: 1, volume });
     const [genuine] = kept.tell();
@@ -94,6 +99,7 @@ Deno.test("a hostile member costs a node's clients and other members nothing", (
       await t.step(`${name} is refused and named`, async () => {
         // A stream that the node opens meanwhile takes the place of this one.
         await until("lux9 why names it", async () => {
+          if (kind === sync) await tellVersion();
           const stream = await net.connect(key, kind);
           await writeAll(stream, bytes).catch(() => {});
           return await isNamed("/n/hostile", reason).finally(() => stream.close());
@@ -101,8 +107,6 @@ Deno.test("a hostile member costs a node's clients and other members nothing", (
       });
     }
 
-    const about = (addresses: string[]) =>
-      frame(MEMBER.about, jsonBytes({ protocol: 1, version: "", addresses }));
     const floods: [string, Kind, Uint8Array[]][] = [
       ["pings", "member", [frame(MEMBER.ping, new Uint8Array(8))]],
       ["new addresses", "member", [about([]), about([...addresses])]],

@@ -122,7 +122,13 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
         oneOf("Share it with", {
           // This comes first, since an ended share keeps its nodes too, and the page does not know those.
           "The same nodes as before, or all if it is new": undefined,
-          "All nodes, also future ones": h("input", { type: "checkbox", name: "with", value: "all", checked: true, hidden: true }),
+          "All nodes, also future ones": h("input", {
+            type: "checkbox",
+            name: "with",
+            value: "all",
+            checked: true,
+            hidden: true,
+          }),
           ...others.length > 0 &&
             {
               "Only some nodes": div(
