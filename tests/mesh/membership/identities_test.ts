@@ -124,7 +124,7 @@ interopTest(
       await desk.run("share", "photos", "--owner", "desk");
       await Deno.writeTextFile(`${folder}/new`, "new");
       await refuses(desk, "status --wait", /direction of/);
-      await desk.run("folder", "add", folder, "/vol/photos");
+      await desk.run("folder", "add", folder, "/vol/photos", "--no-receive-only");
       await reads(pi, "/vol/photos/new", "new");
     });
 
