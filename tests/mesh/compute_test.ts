@@ -46,6 +46,11 @@ interopTest("translators run where the contents are", missing, async (t) => {
   const compute = async (node: LabNode, path: string) =>
     JSON.parse((await node.try("compute", "--json", path)).out);
   const kept = new Map<string, string>();
+  /** For a recipe that reads outside the shared volume. Saving it on the laptop approves it there. */
+  async function putApproved(path, text) {
+    await put(lab, path, text);
+    await on(laptop, (tree) => tree.writeFile(path, text));
+  }
 
   await t.step("without --compute it runs here, also below /n", async () => {
     await server.run("mesh", "allow", "laptop", "/data");
@@ -108,7 +113,7 @@ interopTest("translators run where the contents are", missing, async (t) => {
   });
 
   await t.step("a changed input gives a new result, and notes travel", async () => {
-    await put(lab, "/data/far.fn", "from: /n/server/data/c\npipe: sha256\n");
+    await putApproved("/data/far.fn", "from: /n/server/data/c\npipe: sha256\n");
     for (const more of [1, 2]) {
       const hash = await put(lab, "/data/c", randomBytes(BYTES + more));
       for (const path of ["/data/far", "/x/sha256/data/c"]) assert.equal(await read(laptop, path), hash);
@@ -150,7 +155,7 @@ interopTest("translators run where the contents are", missing, async (t) => {
   await t.step("a user without rights gets no result, cached or not", async () => {
     await laptop.run("mesh", "allow", "spare", "/data/in", "--compute");
     await put(lab, "/data/in/near.fn", "from: ../a\npipe: sha256\n");
-    await put(lab, "/data/in/far.fn", "from: /n/server/data/a\npipe: sha256\n");
+    await putApproved("/data/in/far.fn", "from: /n/server/data/a\npipe: sha256\n");
     for (const name of ["near", "far"]) {
       assert.equal(await read(laptop, `/data/in/${name}`), kept.get("/x/sha256/data/a"));
       await assert.rejects(read(spare, `/n/laptop/data/in/${name}`), { code: "EACCES" });

@@ -50,7 +50,7 @@ export function shareLines({ mesh, folders = [], volumes = [] }: Facts): Line[] 
         text: `is receive-only, although this node may change that share. No other node or vault gets its ${
           counted(unsynced.count, "change")
         }`,
-        command: commandOf("folder", "add", folder, path),
+        command: commandOf("folder", "add", folder, path, "--no-receive-only"),
       }];
     }),
     ...volumes.filter((name) => mesh?.unshared?.includes(name)).map((name): Line => (
