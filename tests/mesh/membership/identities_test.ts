@@ -124,7 +124,7 @@ interopTest(
       await desk.run("share", "photos", "--owner", "desk");
       await Deno.writeTextFile(`${folder}/new`, "new");
       await refuses(desk, "status --wait", /direction of/);
-      assert.match((await desk.try("status")).out, /folder add .* --no-receive-only/);
+      assert.match(await desk.run("cat", "/overview.json"), /folder.*add.*--no-receive-only/);
       await desk.run("folder", "add", folder, "/vol/photos", "--no-receive-only");
       await reads(pi, "/vol/photos/new", "new");
     });
