@@ -85,6 +85,8 @@ export class Guard {
 
   /** Throws if a written rule denies the action on the node, or on `name` in that directory. */
   checkRules(node: Node, action: Action, { user }: RequestContext, name?: string): void {
+    const inLink = user.scopes && this.positions.denialInLink(user.scopes, node, name);
+    if (inLink) throw this.#refusal(user, action, this.files.path(node, name), decisionOf(inLink));
     if (user.standing === "owner") return;
     const decision = this.positions.of(node, name)?.verdicts(user).decisions.get(action);
     if (decision?.effect === "deny") throw this.#refusal(user, action, this.files.path(node, name), decision);

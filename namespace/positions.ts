@@ -1,8 +1,18 @@
-import type { FileServer } from "../9p/mod.ts";
-import { type Policy, type Position, Zone } from "../policies/mod.ts";
+import type { FileServer, Scope } from "../9p/mod.ts";
+import {
+  concerns,
+  governs,
+  type Policy,
+  type Position,
+  type Rule,
+  type Subject,
+  Zone,
+} from "../policies/mod.ts";
 import { Aliases, namesIn } from "./aliases.ts";
 import type { Node } from "./node.ts";
-import type { MountTree } from "./tree.ts";
+import { type MountTree, namesOf } from "./tree.ts";
+
+const VISITOR: Subject = { name: "none", standing: "none" };
 
 /** Where the files of a tree stand in the policy that is in force. */
 export class Positions {
@@ -51,6 +61,20 @@ export class Positions {
       policy.at(this.aliases.ofNode(node));
     node.judged = { version: this.#version, names: namesIn(server, inner!), position };
     return position;
+  }
+
+  /**
+   * The rule that keeps a file from the visitors of a share link, if the scopes are a link's. A rule that also covers the
+   * linked path does not count, since the link's maker has named that path.
+   */
+  denialInLink(scopes: readonly Scope[], node: Node, name?: string): Rule | undefined {
+    const policy = this.#policy;
+    const link = scopes.find(({ isPublic }) => isPublic);
+    if (!policy || !link) return undefined;
+    return this.of(node, name)!.rules.find((rule) =>
+      rule.effect === "deny" && governs(rule, "read") && concerns(rule, VISITOR, policy.roles) &&
+      !policy.at(this.aliases.ofPath(namesOf(link.path))).rules.includes(rule)
+    );
   }
 
   /** Other copies and other programs rename files unseen, so the names are compared each time. */

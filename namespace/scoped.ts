@@ -37,6 +37,7 @@ export function scoped(
 ): Server {
   /** By the file's own path or, in a snapshot, by the path that it had in its volume. */
   function accessTo(scopes: readonly Scope[], node: Node, name?: string): number {
+    if (positions.denialInLink(scopes, node, name)) return Access.NONE;
     const own = accessAt(scopes, tree.path(node, name));
     const backing = tree.backing(node, undefined);
     const origin = backing?.mount.source.origin;
@@ -90,7 +91,7 @@ export function scoped(
     const { scopes } = call.user;
     const page = (from: typeof cookie) => server.list!(dir, handle, from, max, withAttr, call);
     if (!scopes || commonAccess(dir) >= Access.READ) return page(cookie);
-    if (accessTo(scopes, dir) >= Access.READ && !scopes.some((scope) => scope.skipsHidden)) {
+    if (accessTo(scopes, dir) >= Access.READ && !scopes.some((scope) => scope.isPublic)) {
       return page(cookie);
     }
     return filteredPage(cookie, page, ({ name }) => {

@@ -34,6 +34,8 @@ export interface Export {
 export type Scope = Pick<Export, "path" | "write"> & {
   /** It leaves out the names below `path` that begin with a dot. */
   readonly skipsHidden?: boolean;
+  /** Anybody with a share link uses it, so it leaves out the files below `path` that a rule keeps from anonymous clients. */
+  readonly isPublic?: boolean;
 };
 
 /** The user on whose behalf a request runs. */

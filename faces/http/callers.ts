@@ -60,11 +60,13 @@ export class Callers {
     const ending = new AbortController();
     const { user = this.owner, scopes, id: tokenId } = token;
     const isOwner = token.user === undefined && !scopes;
-    // The node itself must keep hidden files from a share link, since a recipe reads its inputs there.
-    const skipsHidden = token.kind === "link" && !token.documents && !token.hidden;
+    // The node itself must keep hidden and denied files from a share link, since a recipe reads its inputs there.
+    const isPublic = token.kind === "link" && !token.documents;
     const grant = {
       user: token.user,
-      scopes: skipsHidden ? scopes?.map((scope) => ({ ...scope, skipsHidden })) : scopes,
+      scopes: isPublic
+        ? scopes?.map((scope) => ({ ...scope, isPublic, skipsHidden: !token.hidden }))
+        : scopes,
     };
     const caller = this.connect(grant)
       .then((files) => ({ user, grant, scopes, token, tokenId, isOwner, files, ended: ending.signal }));

@@ -23,7 +23,7 @@ export function inputsByRules(tree: Server, check: CheckRules, isClosed: (node: 
           } belongs to a server that is closed to translators: openTo in lux9.yaml opens it`,
         );
       }
-      if (call.user.standing !== "owner" && (tree.qid(node).type & Qt.DIR) === 0) {
+      if ((call.user.standing !== "owner" || call.user.scopes) && (tree.qid(node).type & Qt.DIR) === 0) {
         check(node, "compute", call);
         const output = outputName(tree.name(node));
         if (output !== undefined) {

@@ -21,6 +21,37 @@ Deno.test("a share link shows only what its maker shared", async (t) => {
   const share = async (path: string, hidden = false): Promise<string> =>
     JSON.parse(await expect(201, rig.fetch("/api/v1/links", { json: { path, hidden } }))).url;
 
+  await t.step("it leaves out the files that a rule keeps from anonymous clients", async () => {
+    for (const name of ["open", "tax/2026", "diary", "staff", "made.src"]) {
+      await expect(201, put(rig, `/data/ruled/${name}`, "text\n"));
+    }
+    await tree.writeFile("/data/ruled/quote.fn", "from: diary\npipe: [head]\n");
+    await tree.writeFile("/data/ruled/made.fn", "from: made.src\npipe: [head]\n");
+    const link = await share("/data/ruled");
+    for (const name of ["quote", "made"]) assert.equal(await expect(200, visit(link + name)), "text\n");
+    const rules = [
+      { deny: "read", who: "none", path: ["/data/ruled/tax", "/data/ruled/made"] },
+      { deny: "all", who: "everyone", path: "/**/diary" },
+      { deny: "read", who: "everyone", except: "none", path: "/data/ruled/staff" },
+      // The maker has named the folder itself.
+      { deny: "read", who: "none", path: "/data" },
+    ];
+    await tree.writeFile("/policies/p.yaml", JSON.stringify({ rules }));
+    for (const name of ["tax/2026", "tax/", "diary", "quote", "made"]) {
+      const answer = await visit(link + name);
+      await answer.body?.cancel();
+      assert.equal(answer.ok, false, name);
+    }
+    for (const name of ["open", "staff"]) await expect(200, visit(link + name));
+    for (const query of ["", "?zip"]) {
+      const whole = await expect(200, visit(link + query));
+      assert.match(whole, /staff/);
+      assert.doesNotMatch(whole, /tax|diary(?!\n)/);
+    }
+    await expect(200, visit(`${await share("/data/ruled/tax")}2026`));
+    await tree.writeFile("/policies/p.yaml", "rules: []");
+  });
+
   await t.step("it ends when a synced folder's directory is replaced on the disk", async () => {
     const folder = (verb: string, ...rest: string[]) =>
       order(tree, [verb, `${disk}/pub`, ...rest], "/folders.ctl");
