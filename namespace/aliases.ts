@@ -111,6 +111,14 @@ export class Aliases {
     return paths;
   }
 
+  /** Each path at which a directory of the store is mounted or bound, with the directory's names in the store. */
+  mountsOf(store: unknown): { point: Names; root: Names }[] {
+    return Array.from(this.#mounts.get(store) ?? [], ([mount, point]) => ({
+      point,
+      root: storeNames(mount, namesIn(mount.server, mount.root)),
+    }));
+  }
+
   #ofFile(mount: Mount, names: Names): Names[] {
     const paths = this.inStore(storeOf(mount), storeNames(mount, names));
     const { origin, namesBehind } = mount.source;

@@ -34,7 +34,7 @@ export function globTrie(rules: readonly Rule[]): TrieNode {
   }
 
   for (const rule of rules) {
-    for (const glob of rule.paths) {
+    for (const glob of [...rule.paths, ...rule.copyPaths ?? []]) {
       let at = root;
       for (const pattern of [...splitPath(glob.normalize()), "**"]) {
         at.passing.push(rule);

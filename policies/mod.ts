@@ -5,6 +5,7 @@
  */
 export { type Export, isLog, isOnTheWay, namesOnTheWay } from "./exported.ts";
 export { GlobIndex, literalOf, sampleOf, splitPath, stemOf } from "./glob.ts";
+export { type FolderView, withCopyPaths } from "./copy_paths.ts";
 export { may } from "./may.ts";
 export { ANY_NAME, Policy } from "./policy.ts";
 export { Access, accessAt, eventInScopes } from "./scopes.ts";
@@ -17,6 +18,7 @@ export {
   decisionOf,
   EVERYONE,
   governs,
+  guestRole,
   type Roles,
   type Rule,
   type Subject,

@@ -47,6 +47,8 @@ export interface Rule {
   readonly except: readonly string[];
   /** Globs. Each covers what it matches and everything below. */
   readonly paths: readonly string[];
+  /** Globs for the same files where their folder is synced or served too. A node adds them to the denials in force. */
+  readonly copyPaths?: readonly string[];
   readonly reason?: string;
   /** `FILE:LINE:COLUMN` */
   readonly place: string;
@@ -61,11 +63,23 @@ export type Roles = ReadonlyMap<string, string>;
 
 export const EVERYONE = "everyone";
 
+/** The entry in `Roles` of a guest that was invited with this role. */
+export function guestRole(role: string): string {
+  return `guest ${role}`;
+}
+
 /** Whether a rule is about the subject. With `byName`, `everyone` does not count. */
 export function concerns(rule: Rule, subject: Subject, roles: Roles, byName = false): boolean {
   if (subject.exports ? rule.effect === "allow" : rule.isAgreed) return false;
   const is = (who: string) => who === EVERYONE || isNamed(subject, who, roles);
-  return rule.who.some((who) => is(who) && !(byName && who === EVERYONE)) && !rule.except.some(is);
+  const selects = (who: string) => who === EVERYONE ? !byName : is(who) || isGuestWith(subject, who, roles);
+  return rule.who.some(selects) && !rule.except.some(is);
+}
+
+/** A denial for a role covers the guests of that role too. An exception does not, since they lack its other rights. */
+function isGuestWith({ name, exports }: Subject, who: string, roles: Roles): boolean {
+  return exports !== undefined && who.startsWith("role:") &&
+    roles.get(name.slice("node:".length)) === guestRole(who.slice("role:".length));
 }
 
 function isNamed({ name, groups, exports }: Subject, who: string, roles: Roles): boolean {

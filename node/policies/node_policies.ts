@@ -1,11 +1,19 @@
 import { pathOf, type User } from "../../9p/mod.ts";
 import { type Auditor, namesOf, type Namespace } from "../../namespace/mod.ts";
 import { NineError, Subscribers } from "../../os/mod.ts";
-import { may, Policy, type Roles, type Rule, type Subject } from "../../policies/mod.ts";
+import {
+  type FolderView,
+  may,
+  Policy,
+  type Roles,
+  type Rule,
+  type Subject,
+  withCopyPaths,
+} from "../../policies/mod.ts";
 import type { PolicyFile } from "../../policies/text/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { LingeringDenials } from "./lingering_denials.ts";
-import { volumeStore } from "./origins.ts";
+import { MACHINE_STORE, volumeStore } from "./origins.ts";
 import type { Config } from "../config/mod.ts";
 import {
   configByHolders,
@@ -30,6 +38,13 @@ export interface MeshFacts {
   readonly shared: ReadonlyMap<string, ReadonlyMap<string, "read" | "write">>;
 }
 
+/** A folder of the machine, by its real path, and the directory of the tree that it is synced with. */
+export interface SyncedFolder {
+  readonly folder: string;
+  readonly path: string;
+  readonly sends: boolean;
+}
+
 export const NO_MESH: MeshFacts = { roles: new Map(), names: new Set(), shared: new Map() };
 
 /** The rules that are in force on a node: those of `/policies`, and the final ones of `/agreed/policies`. */
@@ -44,6 +59,10 @@ export class NodePolicies {
   readonly holdersChanged = new Subscribers();
   /** Throws if a text for `/agreed/policies` has a denial that would protect nothing. The service of `/policies` sets it. */
   checkAgreed: (name: string, text: Uint8Array) => Promise<void> = () => Promise.resolve();
+  /** Whether the ignore files of these folders keep a path out of its volume. The service of the folders sets it. */
+  isKeptOut: (names: readonly string[], folders: readonly SyncedFolder[]) => Promise<boolean> = () =>
+    Promise.resolve(false);
+  #folders: readonly SyncedFolder[] = [];
   #holders: RightHolders = new Map();
   #renamed: RightHolders = new Map();
   #readers: readonly string[] = [];
@@ -68,6 +87,9 @@ export class NodePolicies {
     readonly isControl: (top: string) => boolean,
   ) {
     this.#policy = this.compile(this.#local);
+    namespace.remounted.subscribe(() => {
+      if (this.#folders.length > 0) this.#renewCopyPaths();
+    });
   }
 
   get policy(): Policy {
@@ -82,17 +104,48 @@ export class NodePolicies {
   get mesh(): MeshFacts {
     return this.#mesh;
   }
+  get folders(): readonly SyncedFolder[] {
+    return this.#folders;
+  }
 
   /** The policy that these files would make, once the denials of removed files have ended. */
   compile(local: PolicyFiles, agreed: PolicyFiles = this.#agreed, lingering: readonly Rule[] = []): Policy {
     const rulesOf = (files: PolicyFiles) =>
       [...files.keys()].sort().flatMap((name) => files.get(name)!.rules);
-    const written = [...rulesOf(local), ...rulesOf(agreed), ...lingering];
+    const written = [...rulesOf(local), ...rulesOf(agreed), ...lingering].map((rule) =>
+      this.withCopyPaths(rule)
+    );
     return new Policy(
       [...written.map((rule) => ruleByHolders(rule, this.#holders, this.#renamed)), ...this.#granted],
       this.#mesh.roles,
       this.isControl,
     );
+  }
+
+  /** The rule, extended over the copies that these folders make of its files. */
+  withCopyPaths(rule: Rule, folders: readonly SyncedFolder[] = this.#folders): Rule {
+    if (folders.length === 0) return rule;
+    const { aliases } = this.namespace;
+    const served = aliases.mountsOf(MACHINE_STORE)
+      .map(({ point, root }): FolderView => ({ tree: point, disk: root, kind: "served" }));
+    const synced = folders.map(({ folder, path, sends }): FolderView => ({
+      tree: namesOf(path),
+      disk: namesOf(folder),
+      kind: sends ? "synced" : "received",
+    }));
+    return withCopyPaths(rule, [...served, ...synced], (names) => aliases.ofPath(names));
+  }
+
+  setFolders(folders: readonly SyncedFolder[]): void {
+    this.#folders = folders;
+    this.#renewCopyPaths();
+  }
+
+  /** Clients drop their caches at a new policy, so an equal one is not put in force. */
+  #renewCopyPaths(): void {
+    const isCurrent = (rule: Rule) =>
+      String(this.withCopyPaths({ ...rule, copyPaths: undefined }).copyPaths) === String(rule.copyPaths);
+    if (!this.#policy.rules.every(isCurrent)) this.renew();
   }
 
   /** The deny rules of the `removed` files stay in force for a moment. */

@@ -10,7 +10,7 @@ import {
   stemOf,
   type Subject,
 } from "../../policies/mod.ts";
-import type { NodePolicies } from "./node_policies.ts";
+import type { NodePolicies, SyncedFolder } from "./node_policies.ts";
 
 /** The access of other members to a volume, by their names. */
 type Accesses = ReadonlyMap<string, "read" | "write">;
@@ -25,13 +25,13 @@ const OF_REPLICA: Readonly<Record<"read" | "write", readonly Action[]>> = {
 export function replicasBeside(
   policies: NodePolicies,
   policy: Policy,
-  { rule, glob }: { rule: Rule; glob: string },
+  { rule, glob }: Denial,
   volume: string,
   accesses: Accesses,
 ): { path: string; unhindered: string[]; named: string[] } {
   const roots = policies.volumePaths(volume);
   const path = pathOf(roots[0]);
-  const { rules, branches } = new Policy([{ ...rule, paths: [glob] }]).at(roots);
+  const { rules, branches } = new Policy([{ ...rule, paths: [glob], copyPaths: [] }]).at(roots);
   const stems = policies.namespace.aliases.ofPath(stemOf(glob));
   const isInside = stems.some((stem) => roots.some((root) => startsWith(stem, root)));
   if (!isInside && rules.length === 0 && branches.length === 0) return { path, unhindered: [], named: [] };
@@ -51,30 +51,80 @@ export function replicasBeside(
   return { path, unhindered, named };
 }
 
-/** Throws EPERM if these accesses would let a member get round a denial that holds for it so far. A narrower share always passes. */
-export function checkShareKeepsDenials(policies: NodePolicies, volume: string, accesses: Accesses): void {
+/** One path of a deny rule. */
+export interface Denial {
+  readonly rule: Rule;
+  readonly glob: string;
+}
+
+/** The paths of a deny rule, with those of its files' copies. An ignored file has no copy. */
+export async function denialsOf(
+  policies: NodePolicies,
+  rule: Rule,
+  folders: readonly SyncedFolder[] = policies.folders,
+): Promise<Denial[]> {
+  if (rule.effect !== "deny") return [];
+  const globs = [...rule.paths];
+  for (const glob of rule.copyPaths ?? []) {
+    if (!await policies.isKeptOut(stemOf(glob), folders)) globs.push(glob);
+  }
+  return globs.map((glob) => ({ rule, glob }));
+}
+
+/** Returns a check that throws EPERM if accesses would let a member get round a denial that holds for it so far. A narrower share always passes. */
+export async function shareCheck(
+  policies: NodePolicies,
+): Promise<(volume: string, accesses: Accesses) => void> {
   // The policy in force still has the denials of a file that was removed a moment ago.
   const policy = policies.compile(policies.local);
-  const present = policies.mesh.shared.get(volume) ?? new Map();
-  for (const rule of policy.rules.filter(({ effect }) => effect === "deny")) {
-    for (const glob of rule.paths) {
-      const { path, named } = replicasBeside(policies, policy, { rule, glob }, volume, accesses);
-      const before = replicasBeside(policies, policy, { rule, glob }, volume, present).named;
+  const denials = await Promise.all(policy.rules.map((rule) => denialsOf(policies, rule)));
+  return (volume, accesses) => {
+    const present = policies.mesh.shared.get(volume) ?? new Map();
+    for (const denial of denials.flat()) {
+      const { path, named } = replicasBeside(policies, policy, denial, volume, accesses);
+      const before = replicasBeside(policies, policy, denial, volume, present).named;
       const added = named.filter((name) => !before.includes(name));
-      if (added.length === 0) continue;
-      throw new NineError(
-        "EPERM",
-        `This share would undo a denial. ${rule.place}: ${getsRoundText(rule, added, volume, path)}`,
-      );
+      if (added.length > 0) throw undoes("This share", denial, added, volume, path);
+    }
+  };
+}
+
+/** Throws EPERM if a new one of these folders would bring denied files into a volume that is shared with the denied node. */
+export async function checkFoldersKeepDenials(
+  policies: NodePolicies,
+  folders: readonly SyncedFolder[],
+): Promise<void> {
+  const policy = policies.compile(policies.local);
+  for (const present of policy.rules) {
+    const known = [...present.paths, ...present.copyPaths ?? []];
+    const denials = await denialsOf(policies, policies.withCopyPaths(present, folders), folders);
+    for (const denial of denials.filter(({ glob }) => !known.includes(glob))) {
+      for (const [volume, accesses] of policies.mesh.shared) {
+        const { path, named } = replicasBeside(policies, policy, denial, volume, accesses);
+        if (named.length > 0) throw undoes("Syncing this folder", denial, named, volume, path);
+      }
     }
   }
 }
 
-export function getsRoundText(rule: Rule, nodes: readonly string[], volume: string, path: string): string {
+function undoes(what: string, denial: Denial, nodes: string[], volume: string, path: string): NineError {
+  const how = getsRoundText(denial, nodes, volume, path);
+  return new NineError("EPERM", `${what} would undo a denial. ${denial.rule.place}: ${how}`);
+}
+
+export function getsRoundText(
+  { rule, glob }: Denial,
+  nodes: readonly string[],
+  volume: string,
+  path: string,
+): string {
   const remedy = governs(rule, "read") ? "--with" : "--read-only";
   const names = nodes.join(", ");
-  return `${names} can get round it by a replica of the shared volume ${volume}, which no rule on paths reaches. ` +
-    `Move the files to another volume, narrow the share with lux9 share ${volume} ${remedy}, or deny sync on ${path} in /agreed/policies`;
+  const isCopy = !rule.paths.includes(glob);
+  const copy = isCopy ? `, and a synced folder has the same files at ${glob}` : "";
+  const move = isCopy ? "List the files in .lux9ignore" : "Move the files to another volume";
+  return `${names} can get round it by a replica of the shared volume ${volume}, which no rule on paths reaches${copy}. ` +
+    `${move}, narrow the share with lux9 share ${volume} ${remedy}, or deny sync on ${path} in /agreed/policies`;
 }
 
 export function startsWith(path: readonly string[], top: readonly string[]): boolean {

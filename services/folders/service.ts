@@ -16,6 +16,8 @@ import { requireDirectOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
 import type { NestedFolder } from "./nested_folders.ts";
 import type { BackedUpFolder } from "./folder_reports.ts";
+import type { SyncedFolder } from "../../node/policies/node_policies.ts";
+import { checkFoldersKeepDenials } from "../../node/policies/replicas_beside.ts";
 import { splitLines } from "../../lib/text/words.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
@@ -31,7 +33,7 @@ export const folders = declareService({
   },
   keys: { folders: FOLDERS },
   home: ["folders"],
-  start(node, needs) {
+  async start(node, needs) {
     const { home, namespace, call, configuration, owned } = node;
     let declared: readonly FolderEntry[] = [];
     let isStopped = false;
@@ -67,6 +69,7 @@ export const folders = declareService({
 
     async function apply({ folders = [] }: { folders?: readonly FolderEntry[] }): Promise<void> {
       declared = folders;
+      node.policies.setFolders(await syncedFolders(folders));
       if (folders.length === 0 && !all.isUsed && !hasIndex(home)) return;
       const running = await all.get();
       if (!isStopped) await running.declare(declared);
@@ -82,6 +85,8 @@ export const folders = declareService({
     }
 
     declared = node.config.folders ?? [];
+    node.policies.setFolders(await syncedFolders(declared));
+    node.policies.isKeptOut = async (names, synced) => (await load()).isKeptOut(node, names, synced);
     // Not before quotas, policies and the mesh's rights are in force.
     const starting = node.services.started.then(() => apply({ folders: declared }));
     // Each request for the folders waits for this, and gets its error.
@@ -155,6 +160,7 @@ export const folders = declareService({
             throw refusal(next, ["folders", i], thrown);
           }
         }
+        await checkFoldersKeepDenials(node.policies, await syncedFolders(entries));
         const warnings = await all.value?.removalWarnings(entries, declared) ?? [];
         return listChanges("folders", declared.map(describe), entries.map(describe), [
           "sync",
@@ -181,6 +187,19 @@ function describe({ folder, path, direction = "both", paused, thin, backup }: Fo
     ...paused ? ["paused"] : [],
   ];
   return `the folder ${folder} with ${path}${settings.length > 0 ? ` (${settings.join(", ")})` : ""}`;
+}
+
+/** The folders as the policies need them. */
+async function syncedFolders(entries: readonly FolderEntry[]): Promise<SyncedFolder[]> {
+  if (entries.length === 0) return [];
+  const { localRealPath }: typeof import("./real_path.ts") = await import(
+    import.meta.resolve("./real_path.ts")
+  );
+  return entries.map(({ folder, path, direction }) => ({
+    folder: localRealPath(folder, false),
+    path,
+    sends: direction !== "receive-only",
+  }));
 }
 
 function hasIndex(home: string): boolean {

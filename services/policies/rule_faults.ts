@@ -3,7 +3,12 @@ import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 import { EVERYONE, type Policy, type Rule, splitPath, stemOf } from "../../policies/mod.ts";
 import { linkedPaths } from "./links.ts";
-import { getsRoundText, replicasBeside } from "../../node/policies/replicas_beside.ts";
+import {
+  type Denial,
+  denialsOf,
+  getsRoundText,
+  replicasBeside,
+} from "../../node/policies/replicas_beside.ts";
 
 /** A way in which a rule misses its aim on this node, with the correction. */
 export interface RuleFault {
@@ -25,8 +30,10 @@ export class RuleFaults {
   /** `rule` is one of `policy.rules`. */
   async of(rule: Rule): Promise<RuleFault[]> {
     const faults = [...this.#unknownNames(rule)];
+    for (const denial of await denialsOf(this.node.policies, rule)) {
+      faults.push(...this.#besideReplica(denial));
+    }
     for (const glob of rule.paths) {
-      faults.push(...this.#besideReplica(rule, glob));
       // A path that cannot be examined now is examined again by each status.
       const linked = await orAborted(this.#throughLink(rule, glob), this.signal).catch(() => undefined);
       if (linked) faults.push(linked);
@@ -67,17 +74,16 @@ export class RuleFaults {
   }
 
   /** A denial for `everyone` is not fatal: it holds for this node's users, tokens and exports, for which it is usually meant. */
-  *#besideReplica(rule: Rule, glob: string): Generator<RuleFault> {
-    if (rule.effect !== "deny") return;
+  *#besideReplica(denial: Denial): Generator<RuleFault> {
     for (const [volume, accesses] of this.node.policies.mesh.shared) {
       const { path, unhindered, named } = replicasBeside(
         this.node.policies,
         this.policy,
-        { rule, glob },
+        denial,
         volume,
         accesses,
       );
-      if (named.length > 0) yield { text: getsRoundText(rule, named, volume, path), isFatal: true };
+      if (named.length > 0) yield { text: getsRoundText(denial, named, volume, path), isFatal: true };
       else if (unhindered.length > 0) yield { text: beyondRules(volume, path), isFatal: false };
     }
   }

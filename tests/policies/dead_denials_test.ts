@@ -1,5 +1,6 @@
 /** A deny rule that cannot work is refused when it is saved, and fails the node's check if it is stored already. */
 import assert from "node:assert/strict";
+import { guestRole } from "../../policies/mod.ts";
 import { unsentStages } from "../../services/overview/outcomes.ts";
 import { meshOf, ruledNode, tempFolder } from "./ruled_node.ts";
 
@@ -57,6 +58,22 @@ Deno.test("a denial that cannot work is refused with its correction, and no othe
     [deny("read", "everyone", "/data/private")],
   ];
   for (const [text, refusal = /^$/] of cases) assert.match(await refusalOf(node, text), refusal, text);
+});
+
+Deno.test("a denial for a role covers the guests that were invited with it, and an exception does not", async () => {
+  await using node = await ruledNode("mounts: [{ at: /own, mem: {} }]");
+  node.policies.setMesh(meshOf({ alpha: "admin", aunt: guestRole("reader") }, { data: { aunt: "read" } }));
+  assert.match(await refusalOf(node, deny("read", "role:reader", "/data/private")), /aunt can get round it/);
+  for (
+    const [who, except, maySync] of [["role:reader", undefined, false], ["role:member", undefined, true], [
+      "everyone",
+      "role:reader",
+      false,
+    ]]
+  ) {
+    await node.rule({ deny: "sync", who, except, path: "/data" });
+    assert.equal(node.policies.maySync("aunt", "data"), maySync, who);
+  }
 });
 
 Deno.test("an agreed policy is checked before it is submitted", async () => {

@@ -1,3 +1,4 @@
+import { guestRole } from "../../../policies/mod.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { NineError, reasonOf, type RequestContext } from "../../../9p/mod.ts";
 import {
@@ -103,6 +104,7 @@ export class MeshVolumes implements MeshPart {
   async share(name: string, change: TermsChange, { isDeclared = false } = {}): Promise<void> {
     const { kept } = this.#mesh;
     const store = await this.#host.store(name);
+    const checkShare = isDeclared ? undefined : await this.#host.shareCheck?.();
     const volume = String(store.index.meta("volume"));
     const before = this.#volumesHere.find(([, own]) => own.name === name)?.[0];
     const present = before === undefined ? undefined : kept.membership.volumes.get(before);
@@ -125,7 +127,7 @@ export class MeshVolumes implements MeshPart {
       );
     }
     const terms = { sharer: kept.key, ...present, with: others && new Set(others), isReadOnly };
-    if (!isDeclared) this.#host.checkShare?.(name, this.#accessesTo(terms));
+    checkShare?.(name, this.#accessesTo(terms));
     this.#claim(copyKey(store.index.meta("secret") as Uint8Array));
     kept.write({
       kind: "share",
@@ -551,7 +553,11 @@ export class MeshVolumes implements MeshPart {
     const { kept } = this.#mesh;
     const { members, volumes } = kept.membership;
     this.#host.setMesh({
-      roles: new Map(kept.members.map(({ name, role }) => [name, role])),
+      roles: new Map(
+        kept.members.map((
+          { name, role, only },
+        ) => [name, only ? guestRole(only.mayWrite ? "member" : "reader") : role]),
+      ),
       names: new Set(members.values().flatMap(({ name, formerNames = [] }) => [name, ...formerNames])),
       shared: new Map(this.#volumesHere.map(([id, { name }]) => [name, this.#accessesTo(volumes.get(id))])),
     });

@@ -1,7 +1,7 @@
 import type { RequestContext } from "../../../9p/mod.ts";
 import type { FolderFacts } from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import type { Key, OperationId, Role } from "../../membership/mod.ts";
+import type { Key, OperationId } from "../../membership/mod.ts";
 import type { SubscriptionSettings } from "./declared_subscriptions.ts";
 
 /** The node that stores and mounts shared volumes. Volumes go by their local names. */
@@ -36,14 +36,14 @@ export interface VolumeHost {
   copyFromVault?(id: OperationId, name: string, signal: AbortSignal): Promise<Key | undefined>;
   /** Whether the policies let this node exchange the volume with that node. */
   maySync(node: string, name: string): boolean;
-  /** Throws if these accesses of other members to the volume would undo a denial of the policies. */
-  checkShare?(name: string, accesses: ReadonlyMap<string, "read" | "write">): void;
+  /** Returns a check that throws if these accesses of other members to a volume would undo a denial of the policies. */
+  shareCheck?(): Promise<(name: string, accesses: ReadonlyMap<string, "read" | "write">) => void>;
   /** The present name of the member that has the rights which lux9.yaml gives to this name. */
   holderOf(written: string): string | undefined;
   /** Tells the policies each member's role, and which volumes are shared. */
   setMesh(
     facts: {
-      roles: ReadonlyMap<string, Role>;
+      roles: ReadonlyMap<string, string>;
       names: ReadonlySet<string>;
       shared: ReadonlyMap<string, ReadonlyMap<string, "read" | "write">>;
     },
