@@ -102,8 +102,7 @@ export async function transfer(
     const how = {
       ...common,
       onLost: options.onLost ?? common.onLost,
-      onChanged: (path) =>
-        warn(`${visible(path)} changed while it was read, so the copy may mix versions: copy it again`),
+      needsOneVersion: true,
       onError(path, thrown) {
         // The standard input has no name of its own.
         if (path === INPUT_PATH) common.onError?.(target.path, thrown);

@@ -1,9 +1,10 @@
 import { isSameFile } from "../../identity.ts";
-import { Errno, errnoOf, ignoreErrno, isWithin, NineError, reasonOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, isWithin, NineError, reasonOf } from "../../../os/mod.ts";
 import { type Qid, S } from "../../qid.ts";
 import type { Change } from "../../server/file_server.ts";
 import { splitPath } from "../path.ts";
 import type { Source } from "../writing.ts";
+import { CheckedSource } from "./checked_source.ts";
 import { checkCopiedLink } from "./copied_link.ts";
 import { dropInherited, keepAll } from "./keep.ts";
 import { besidePath, join, type Listed, listTree } from "./listed.ts";
@@ -11,6 +12,7 @@ import { FIRST_BYTES, overwrite } from "./overwrite.ts";
 import { replaceLarge } from "./replace_large.ts";
 import { type CopyAttr, type CopyFile, type CopySink, takesHoles } from "./side.ts";
 import { type CopyLocation, isLinkTo, isSameLocation } from "./same.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { Slots } from "../../../lib/async/slots.ts";
 import { type FolderPair, SmallFiles } from "./small_files.ts";
 
@@ -47,8 +49,8 @@ export interface CopyOptions {
   readonly onError?: (path: string, thrown: unknown) => void;
   /** Called for each attribute that could not be preserved, such as `its owner alice`. */
   readonly onLost?: (path: string, what: string, reason: string) => void;
-  /** Called for each file above 512 KiB that was written to during its copy. */
-  readonly onChanged?: (path: string) => void;
+  /** A file that is written to during its copy is copied again, and fails in the end. One that only grows is copied as far as it went. */
+  readonly needsOneVersion?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -73,6 +75,9 @@ const RECIPE_SUFFIX = ".fn";
 const CONCURRENCY = 128;
 /** Files of more than `FIRST_BYTES` at a time: each has megabytes under way. */
 const LARGE_MAX = 8;
+/** Attempts to copy a file that changes. From the third on, each waits `RETRY_MS` longer than the last. */
+const TRIES_MAX = 4;
+const RETRY_MS = 300;
 /** A new file's permissions where none are to be kept. */
 const FILE_MODE = 0o666;
 const DIRECTORY_MODE = 0o777;
@@ -337,7 +342,7 @@ class Copy {
     const type = attr.mode & S.IFMT;
     if (type === S.IFREG || contentsOnly) {
       const free = attr.size > FIRST_BYTES ? await this.#largeSlots.take() : undefined;
-      return await this.#file(below, attr).finally(free);
+      return await this.#fileAtRest(below, attr).finally(free);
     }
     const { side } = this.target;
     const target = type === S.IFLNK ? await this.source.side.readlink(this.#from(below), signal) : undefined;
@@ -359,11 +364,30 @@ class Copy {
     this.#result.others++;
   }
 
-  async #file(below: string, attr: CopyAttr): Promise<void> {
+  async #fileAtRest(below: string, attr: CopyAttr): Promise<void> {
+    const { signal, contentsOnly, needsOneVersion } = this.options;
+    const { side } = this.source;
+    const path = this.#from(below);
+    for (let tries = 1;; tries++) {
+      await using source = await side.source(path, attr.size, signal);
+      const isStored = (attr.mode & S.IFMT) === S.IFREG && attr.version !== 0;
+      if (!needsOneVersion || !isStored) return await this.#file(below, attr, source);
+      const checking = { follows: contentsOnly, mayGrow: tries > 1, signal };
+      const checked = new CheckedSource(source, { side, path }, attr, checking);
+      try {
+        return await this.#file(below, attr, checked);
+      } catch (thrown) {
+        if (!checked.hasChanged || tries === TRIES_MAX) throw thrown;
+      }
+      await pause((tries - 1) * RETRY_MS, signal);
+      attr = await side.stat(path, contentsOnly, signal) ?? attr;
+    }
+  }
+
+  async #file(below: string, attr: CopyAttr, source: Source): Promise<void> {
     const { signal, replace } = this.options;
     const { side } = this.target;
     const to = this.#to(below);
-    await using source = await this.source.side.source(this.#from(below), attr.size, signal);
     const first = this.#keeps === "all" ? 0o600 : this.#modeOf(attr) | 0o200;
     const fill = async (path: string) => {
       const made = await on(path, side.create(path, first, signal));
@@ -400,20 +424,6 @@ class Copy {
       }
     }
     this.#result.files++;
-    if (attr.size > FIRST_BYTES && attr.version !== 0) await this.#reportChange(below, attr);
-  }
-
-  async #reportChange(below: string, { id, size, mtime }: CopyAttr): Promise<void> {
-    const { onChanged, contentsOnly, signal } = this.options;
-    if (!onChanged) return;
-    const path = this.#from(below);
-    const now = await ignoreErrno(
-      ["ENOTDIR", "ELOOP", "ESTALE"],
-      this.source.side.stat(path, contentsOnly, signal),
-    );
-    // A rename over the source leaves the open file as it was.
-    if (!now || now.id !== id) return;
-    if (now.size !== size || now.mtime.sec !== mtime.sec || now.mtime.nsec !== mtime.nsec) onChanged(path);
   }
 
   async #overwrite(to: string, old: CopyAttr, source: Source, below: string, attr: CopyAttr): Promise<void> {

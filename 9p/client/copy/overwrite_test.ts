@@ -95,14 +95,48 @@ Deno.test("a copy of a large file that is disturbed midway", async (t) => {
   await t.step("says so where the old contents are gone", async () => {
     await assert.rejects(copyTree(midway(here.at("/top/large"), fail), here.at("/top/a")), /is cut short/);
   });
+});
 
-  await t.step("reports a source that changed", async () => {
-    const changed: string[] = [];
-    for (const event of [() => {}, () => Deno.truncateSync(`${here.folder}/large`, 2e6)]) {
-      await copyTree(midway(here.at("/top/large"), event), large, {
-        onChanged: (path) => changed.push(path),
-      });
-    }
-    assert.deepEqual(changed, ["/top/large"]);
+Deno.test("a file that changes during its copy gives one version, or an error", async (t) => {
+  await using here = await folders();
+  const path = `${here.folder}/busy`;
+  const copy = (event: () => void, to: string) => {
+    const source = midway(here.at("/top/busy"), event);
+    return copyTree({ ...source, side: { ...source.side, isRemote: true } }, here.at(to), {
+      needsOneVersion: true,
+    });
+  };
+  let round = 0;
+  function rewrite(): void {
+    using file = Deno.openSync(path, { write: true });
+    file.writeSync(new Uint8Array(3e6).fill(65 + ++round % 26));
+    file.utimeSync(round, round);
+  }
+  Deno.writeTextFileSync(path, "a".repeat(3e6));
+
+  await t.step("it is copied again after one change", async () => {
+    await copy(() => round === 0 && rewrite(), "/top/once");
+    assert.ok(here.text("once") === here.text("busy"));
+  });
+
+  await t.step("one that keeps changing fails, and leaves the target as it was", async () => {
+    const before = here.text("once");
+    for (const to of ["/top/once", "/top/never"]) await assert.rejects(copy(rewrite, to), /keeps changing/);
+    assert.ok(here.text("once") === before);
+    assert.equal(readdirSync(here.folder).includes("never"), false);
+  });
+
+  await t.step("one that only grows is copied as far as it went", async () => {
+    const { side } = here.at("/top/busy");
+    const stat: CopySide["stat"] = (...args) => {
+      Deno.writeTextFileSync(path, "more\n", { append: true });
+      return side.stat(...args);
+    };
+    await copyTree({ side: { ...side, stat }, path: "/top/busy" }, here.at("/top/log"), {
+      needsOneVersion: true,
+    });
+    const log = here.text("log");
+    const busy = here.text("busy");
+    assert.ok(log.length > 3e6 && log.length < busy.length && busy.startsWith(log));
   });
 });

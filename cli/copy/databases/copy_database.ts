@@ -44,7 +44,7 @@ export async function copyDatabase(
     // Only the copy of the whole tree can keep hard links.
     if (!from.isDatabase || options.preserve === "all" && from.files.get("")!.nlink > 1) return [];
     // In place, like any other file. But a program may open it meanwhile.
-    await copyTree(source, target, { ...options, onError: undefined, onChanged: undefined });
+    await copyTree(source, target, { ...options, onError: undefined, needsOneVersion: false });
     if (await isUnchanged(from)) return [""];
     from = await databaseFiles(real);
   }
@@ -116,7 +116,7 @@ async function copyAtRest(
   const { side } = target;
   const staged = { side, path: besidePath(target.path) };
   const companions = companionsOf(from);
-  const quiet = { ...options, onError: undefined, onCopied: undefined, onChanged: undefined };
+  const quiet = { ...options, onError: undefined, onCopied: undefined, needsOneVersion: false };
   await using cleanup = new AsyncDisposableStack();
   for (const suffix of ["", ...companions]) {
     cleanup.defer(() => ignoreErrno(["ENOENT"], side.remove(staged.path + suffix)));
