@@ -148,10 +148,13 @@ export class Namespace {
     source.origin ??= options.origin;
     source.aclIds ??= options.aclIds;
     source.namesBehind = options.namesBehind;
-    await this.#add(source, root, at, options, call);
+    await this.#add([{ source, root, options }], at, options, call);
   }
 
-  /** Makes what is at `old` also appear at `at`. Returns the place that it found, which a later bind may pass as `old`. */
+  /**
+   * Makes what is at `old` also appear at `at`, with all members if it is a union. Returns the place that it found, which a later
+   * bind may pass as `old`.
+   */
   async bind(
     old: string | Backing,
     at: string,
@@ -160,7 +163,17 @@ export class Namespace {
   ): Promise<Backing> {
     const first = typeof old === "string" ? await this.backingAt(old, call) : old;
     if (!first) throw new NineError("EINVAL", `Nothing is mounted at ${old}: there is nothing to bind`);
-    await this.#add(first.mount.source, first.inner, at, options, call, first.mount);
+    const { point, root, source } = first.mount;
+    const isUnion = first.inner === root && point.members.length > 1 && point.members[0] === first.mount;
+    const shown = isUnion
+      ? point.members.map((bound) => ({
+        source: bound.source,
+        root: bound.root,
+        bound,
+        options: optionsOfMember(bound, options),
+      }))
+      : [{ source, root: first.inner, bound: first.mount, options }];
+    await this.#add(shown, at, options, call);
     return first;
   }
 
@@ -419,41 +432,41 @@ export class Namespace {
   }
 
   async #add(
-    source: Source,
-    root: object,
+    shown: readonly Shown[],
     at: string,
     options: MountOptions,
     call: RequestContext,
-    bound?: Mount,
   ): Promise<void> {
     const names = namesOf(at);
     const underlying = await this.#underlying(names, call);
     const point = this.#tree.root.descend(names);
     point.underlying ??= underlying;
     const order = options.order ?? "replace";
-    const create = options.create ?? (order === "replace" ? undefined : false);
-    const isExportable = bound ? bound.isExportable : options.isExportable ?? false;
-    const mount = new Mount(
-      source,
-      root,
-      point,
-      options.label,
-      call.user,
-      create,
-      isExportable,
-      bound,
-      options.skipAway,
-    );
-    source.server.hold?.(root);
+    const mounts = shown.map(({ source, root, bound, options }) => {
+      const create = options.create ?? (order === "replace" ? undefined : false);
+      const isExportable = bound ? bound.isExportable : options.isExportable ?? false;
+      source.server.hold?.(root);
+      return new Mount(
+        source,
+        root,
+        point,
+        options.label,
+        call.user,
+        create,
+        isExportable,
+        bound,
+        options.skipAway,
+      );
+    });
     if (options.replaces) {
       const old = point.members.find(({ server }) => server === options.replaces);
-      point.members = point.members.map((member) => member === old ? mount : member);
+      point.members = point.members.flatMap((member) => member === old ? mounts : [member]);
       // The old member may have been unmounted meanwhile.
       point.prune();
-      this.#letGo([old ?? mount]);
+      this.#letGo(old ? [old] : mounts);
     } else if (order === "replace") {
       const before = point.members;
-      point.members = [mount];
+      point.members = mounts;
       this.#letGo(before);
     } else {
       // A union starts with what is there already.
@@ -464,7 +477,7 @@ export class Namespace {
         ];
         under.server.hold?.(inner);
       }
-      point.members = order === "before" ? [mount, ...point.members] : [...point.members, mount];
+      point.members = order === "before" ? [...mounts, ...point.members] : [...point.members, ...mounts];
     }
     this.#tell("mount", point, at, call);
   }
@@ -492,4 +505,18 @@ export class Namespace {
 
 function areEqual(some: readonly Mount[], others: readonly Mount[]): boolean {
   return some.length === others.length && some.every((mount, i) => mount.equals(others[i]));
+}
+
+/** A directory of a source that a mount or bind adds to the tree. */
+interface Shown {
+  readonly source: Source;
+  readonly root: object;
+  readonly bound?: Mount;
+  readonly options: MountOptions;
+}
+
+/** How a bind shows one member of a union: new files go to the same member as there, and the same ones may be away. */
+function optionsOfMember(member: Mount, options: MountOptions): MountOptions {
+  const create = member === member.point.memberForNew ? options.create : false;
+  return { ...options, create, skipAway: options.skipAway || member.skipsAway };
 }

@@ -1,8 +1,6 @@
 import { orderFlags, type OrderOptions } from "./order_flags.ts";
 import type { Command } from "../base/command_line/command.ts";
-import { namesOf, pathOf, type Tree } from "../../9p/client_only.ts";
 import { order } from "../../faces/client/control/mod.ts";
-import { warn } from "../base/output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { treePath } from "../base/paths/locate.ts";
 
@@ -32,19 +30,5 @@ Examples:
 async function bind(old: string, place: string, options: ConnectOptions & OrderOptions): Promise<void> {
   const source = await treePath(old, options);
   await using tree = await connectToNode(options);
-  const [first, ...others] = await membersAt(tree, source);
   await order(tree, ["bind", ...orderFlags(options), source, place], "/ctl");
-  if (others.length === 0) return;
-  warn(
-    `${source} is a union, and ${place} shows only its first member, ${first}. ` +
-      `To add the others, bind each with -a: ${others.join(", ")}`,
-  );
-}
-
-/** The labels of the mounts at a path. There are none if this user cannot read the mount table. */
-async function membersAt(tree: Tree, path: string): Promise<string[]> {
-  const table: { path: string; members: { label: string }[] }[] = await tree.readText("/ns.json")
-    .then(JSON.parse).catch(() => []);
-  const point = table.find((point) => point.path === pathOf(namesOf(path)));
-  return point?.members.map(({ label }) => label) ?? [];
 }
