@@ -20,6 +20,9 @@ export const MESSAGES_XATTR = "user.lux9.messages";
 /** After a Txattrwalk to it, the fid's clunk counts as a lost connection, and so stores no draft. The answer is ENODATA. */
 export const DISCARD_XATTR = "lux9.discard";
 
+/** Txattrwalk to it makes a fid of the same directory, by which a rename replaces no file. The answer has the size 1. */
+export const NO_REPLACE_XATTR = "lux9.noreplace";
+
 /**
  * The permissions that the calling user has on a file, as one octal digit with the bits of access(2).
  * It is for local users other than the node's owner, and does not appear when attributes are listed.

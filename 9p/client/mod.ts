@@ -14,7 +14,7 @@ export { ConnectionLost, FAREWELL, isLost, RECALLED } from "./connection_lost.ts
 export { namesOf, pathOf, splitPath } from "./path.ts";
 export { type QueueMessage, QueueReader } from "./queue_reader.ts";
 export { pieces, readInto, type ReadOptions } from "./reading.ts";
-export { move, rename } from "./rename.ts";
+export { move, moveToFreeName, rename } from "./rename.ts";
 export { attemptFailed, type Away, connectionLost, remainingWaitMs, SUCCESSOR_MS } from "./reconnect/away.ts";
 export { reopening, type WasOpen, withLock } from "./reconnect/reopen.ts";
 export { decide, type Found, namesToLookAt, type Unanswered } from "./reconnect/unanswered.ts";

@@ -1,6 +1,12 @@
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
-import type { RemoteFile } from "./remote_file.ts";
+import { NO_REPLACE_XATTR } from "../xattrs.ts";
+import type { Client } from "./client.ts";
+import { RemoteFile } from "./remote_file.ts";
+import { abandon } from "./walk.ts";
+
+/** The connections whose server knows no `NO_REPLACE_XATTR`, so that it is not asked again. */
+const alwaysReplacing = new WeakSet<Client>();
 
 /**
  * Moves a name, replacing what is there: by Trenameat, by Trename where the server lacks that,
@@ -30,6 +36,39 @@ export async function rename(
   }
   await using file = await from.walk([oldName], signal);
   await move(file, to, newName, signal);
+}
+
+/**
+ * Moves a file as renameat2(2) does with RENAME_NOREPLACE: the server refuses with EEXIST if the name is taken. 9P has no message
+ * for that, so it returns false, with nothing changed, if the server lacks Lux9's way to say it.
+ */
+export async function moveToFreeName(
+  file: RemoteFile,
+  dir: RemoteFile,
+  name: string,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const { client } = dir;
+  if (client.dialect !== "9P2000.L" || alwaysReplacing.has(client)) return false;
+  const newfid = client.fids.take();
+  let size: number;
+  try {
+    size = await verbsOf(client).xattrWalk(dir.fid, newfid, NO_REPLACE_XATTR, signal);
+  } catch (thrown) {
+    abandon(client, newfid, signal?.aborted === true);
+    if (client.end || signal?.aborted) throw thrown;
+    if (errnoOf(thrown) === Errno.ENODATA || errnoOf(thrown) === Errno.EOPNOTSUPP) {
+      alwaysReplacing.add(client);
+    }
+    return false;
+  }
+  const guarded = new RemoteFile(client, newfid, dir.qid);
+  try {
+    if (size === 1) await move(file, guarded, name, signal, true);
+    return size === 1;
+  } finally {
+    guarded.letGo();
+  }
 }
 
 /**

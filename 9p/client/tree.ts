@@ -1,4 +1,4 @@
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError } from "../../os/mod.ts";
 import { type Address, parseAddress } from "../address.ts";
 import { dial } from "../net.ts";
 import { NONUNAME } from "../principal.ts";
@@ -10,7 +10,7 @@ import { Client, type ClientOptions } from "./client.ts";
 import type { NewFile, RemoteEntry } from "./dialects/verbs.ts";
 import { RemoteFile } from "./remote_file.ts";
 import { namesOf, splitPath } from "./path.ts";
-import { rename } from "./rename.ts";
+import { moveToFreeName, rename } from "./rename.ts";
 import { linkText, resolve } from "./resolve.ts";
 import { abandon } from "./walk.ts";
 import { type Source, wholeOrDiscarded, writeAll, writeFrom } from "./writing.ts";
@@ -204,6 +204,17 @@ export class Tree implements AsyncDisposable {
     await using from = await resolve(this.root, source.dir, true, signal);
     await using to = await resolve(this.root, target.dir, true, signal);
     await rename(from, source.name, to, target.name, signal);
+  }
+
+  /** Like `rename`, but throws EEXIST if the new name is taken. On other servers than Lux9's, a client may still come in between. */
+  async renameToFreeName(path: string, newPath: string, signal?: AbortSignal): Promise<void> {
+    const target = splitPath(newPath);
+    await using file = await resolve(this.root, path, false, signal);
+    await using to = await resolve(this.root, target.dir, true, signal);
+    if (await moveToFreeName(file, to, target.name, signal)) return;
+    await using taken = await ignoreErrno(["ENOENT"], to.walk([target.name], signal));
+    if (taken) throw new NineError("EEXIST", `${JSON.stringify(newPath)} already exists`);
+    await this.rename(path, newPath, signal);
   }
 
   /** Removes a file or an empty directory. */

@@ -52,6 +52,8 @@ export class Fid {
   lateRead: LateRead | undefined;
   /** Its client has given up writing the file: see `DISCARD_XATTR`. */
   isDiscarded = false;
+  /** A rename into its directory replaces no file: see `NO_REPLACE_XATTR`. */
+  replacesNothing = false;
   /** Whether its file takes writes that the client may have split, from the first such write on. */
   wholeCheck: Promise<void> | "passed" | undefined;
   /** In 9P2000: the symbolic link by which `node` was reached. */

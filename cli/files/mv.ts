@@ -91,8 +91,10 @@ async function move(
     if (suffixes.length > 0) return onCarried?.(suffixes);
   }
   try {
-    await onPath(to, () => tree.rename(from, to), `${from} to ${to}`);
+    const rename = () => clobber === false ? tree.renameToFreeName(from, to) : tree.rename(from, to);
+    await onPath(to, rename, `${from} to ${to}`);
   } catch (thrown) {
+    if (clobber === false && errnoOf(thrown) === Errno.EEXIST) return;
     if (errnoOf(thrown) !== Errno.EXDEV) throw thrown;
     await moveByCopy(tree, ...places);
   }

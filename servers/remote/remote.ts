@@ -11,6 +11,7 @@ import {
   IDENTITY_XATTR,
   type MountedServer,
   move,
+  moveToFreeName,
   NineError,
   O,
   parseAddress,
@@ -319,7 +320,6 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       known!.detach(dentry);
     },
     async rename(dentry, dir, name, noReplace, call) {
-      if (noReplace) await missing(dir, name, call);
       const old = { dir: dentry.parent!, name: dentry.name };
       await requester.change(
         { does: "move", file: dentry.qid.path },
@@ -334,7 +334,9 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
                 `The server speaks ${dialect}, which renames within a directory only`,
               );
             }
-            const moving = move(file, to, name, call.signal, noReplace);
+            const moving = noReplace
+              ? moveUnlessTaken(file, to, name, call)
+              : move(file, to, name, call.signal);
             await afterChange(moving, { place: dir, file: to }, undefined, call);
           }).catch((thrown) => renameByName(thrown, requester, dentry, { dir, name }, call)),
       );
@@ -414,10 +416,17 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     }
     return dentry;
   }
+}
 
-  /** 9P has no rename that replaces nothing: somebody on the other side may still be faster. */
-  async function missing(dir: Dentry, name: string, call: RequestContext): Promise<void> {
-    if (!await ignoreErrno(["ENOENT"], child(dir, name, call))) return;
-    throw new NineError("EEXIST", `${JSON.stringify(name)} already exists`);
-  }
+/** Another server than Lux9's has no rename that replaces nothing, so one of its clients may come between the walk and the rename. */
+async function moveUnlessTaken(
+  file: RemoteFile,
+  dir: RemoteFile,
+  name: string,
+  { signal }: RequestContext,
+): Promise<void> {
+  if (await moveToFreeName(file, dir, name, signal)) return;
+  await using taken = await ignoreErrno(["ENOENT"], dir.walk([name], signal));
+  if (taken) throw new NineError("EEXIST", `${JSON.stringify(name)} already exists`);
+  await move(file, dir, name, signal, true);
 }

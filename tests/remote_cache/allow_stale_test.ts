@@ -121,7 +121,7 @@ Deno.test("a name that the cache has hidden is neither created twice nor replace
   await using test = await start();
   const { world, far, mount } = test;
   await far.writeFile("/mem/d/new", "theirs");
-  // This is how the FUSE daemon makes a rename with RENAME_NOREPLACE.
+  // This is how a program without RENAME_NOREPLACE avoids replacing a file.
   await assert.rejects(mount.walk(`${DIR}/new`), { code: "ENOENT" });
   await assert.rejects(world.run(mount.rename(FILE, `${DIR}/new`)), { code: "ESTALE" });
   assert.equal(await far.readText("/mem/d/new"), "theirs");

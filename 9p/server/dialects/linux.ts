@@ -5,7 +5,7 @@ import { NineError } from "../../../os/mod.ts";
 import { O, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import { type Message, MESSAGES } from "../../wire/messages.ts";
-import { BULK_XATTR, DISCARD_XATTR } from "../../xattrs.ts";
+import { BULK_XATTR, DISCARD_XATTR, NO_REPLACE_XATTR } from "../../xattrs.ts";
 import { LISTED_BYTES_MAX } from "./common.ts";
 import { becomeFile, isExists, type Opened, openedAsMade, openFid, openNode } from "./opening.ts";
 import { dotsAfter } from "./dots.ts";
@@ -250,6 +250,10 @@ export const linux: Handlers<
       fid.isDiscarded = true;
       throw new NineError("ENODATA", "The draft will be discarded");
     }
+    if (name === NO_REPLACE_XATTR && newfid !== number) {
+      session.bind(newfid, fid.node, fid.root, fid.user, request).replacesNothing = true;
+      return request.reply("Rxattrwalk", { size: 1 });
+    }
     if (name === BULK_XATTR && session.engine.openBulk && newfid !== number) {
       return session.during(fid, request, openBulk(session, fid, newfid, request));
     }
@@ -387,7 +391,7 @@ function rename(
   if (node === root) throw new NineError("EBUSY", "The root of the tree cannot be renamed");
   if (!isDirectory(session.server.qid(dir.node))) throw new NineError("ENOTDIR", "A rename into a file");
   if (!session.server.rename) throw new NineError("EROFS", "The file server cannot rename files");
-  return session.server.rename(node, dir.node, name, false, request);
+  return session.server.rename(node, dir.node, name, dir.replacesNothing, request);
 }
 
 /** Rule R38: without the _SET bit, a time is the server's now. */

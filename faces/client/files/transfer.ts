@@ -42,7 +42,8 @@ export function move(
   return inTurn(to, async () => {
     const source = await stat(tree, from, false);
     const old = await checkTransfer(tree, source, to, options);
-    const renamed = replacing(tree, source, old, from, () => tree.rename(from, to)).then(() => true);
+    const rename = () => options.overwrite ? tree.rename(from, to) : tree.renameToFreeName(from, to);
+    const renamed = replacing(tree, source, old, from, rename).then(() => true);
     if (!await ignoreErrno(["EXDEV"], renamed)) await moveAcross(tree, journal, source, to, options);
     const info = await stat(tree, to, false);
     // Many clients upload under a temporary name, and then move the file.

@@ -229,7 +229,7 @@ export function withStaleAnswers(
     unlink: async (dentry, call) =>
       await destroying(dentry, "remove", call, () => server.unlink(dentry, call)),
     async rename(dentry, dir, name, noReplace, call) {
-      // 9P cannot say RENAME_NOREPLACE, so `mv -n` relies on a walk. It must not replace a file that the cache has hidden from it.
+      // A program that has looked for the name must not replace a file that the cache has hidden from it.
       const wasHidden = allowsStale(call) && !noReplace && lookups.takeSaidMissing(dir, name);
       if (wasHidden && await ignoreErrno(["ENOENT"], Promise.resolve(lookups.plain.walk(dir, name, call)))) {
         lookups.forgetAnswers(dir);
