@@ -1,5 +1,9 @@
 /** The program behind a request, as far as /proc shows it. */
-import { cachedInodeNumber } from "../../../os/libc/cached_inode.ts";
+import { canRead, S } from "../../../9p/mod.ts";
+import { type CachedInode, cachedInode, cachedInodeNumber } from "../../../os/libc/cached_inode.ts";
+
+/** The descriptors of one process that are looked at. */
+const DESCRIPTORS_MAX = 1024;
 
 /** Empty for a thread that has ended, or is in another PID namespace. */
 export function programOf(tid: number): string {
@@ -16,6 +20,27 @@ export function isOutputOf(tid: number, ino: number | bigint): boolean {
   const info = read(`/proc/${tid}/fdinfo/1`);
   const found = /^ino:\s*(\d+)$/m.exec(info)?.[1] ?? cachedInodeNumber(`/proc/${tid}/fd/1`);
   return `${found}` === `${ino}`;
+}
+
+/** The regular files with contents that the thread has open for reading. */
+export function filesReadBy(tid: number): CachedInode[] {
+  const files: CachedInode[] = [];
+  for (const fd of descriptorsOf(tid)) {
+    const file = cachedInode(`/proc/${tid}/fd/${fd}`);
+    if (!file || (file.mode & S.IFMT) !== S.IFREG || file.size === 0) continue;
+    const flags = /^flags:\s*(\d+)$/m.exec(read(`/proc/${tid}/fdinfo/${fd}`))?.[1];
+    if (flags !== undefined && canRead(parseInt(flags, 8))) files.push(file);
+  }
+  return files;
+}
+
+/** None for a thread that has ended, or belongs to another user. */
+function descriptorsOf(tid: number): string[] {
+  try {
+    return Deno.readDirSync(`/proc/${tid}/fd`).take(DESCRIPTORS_MAX).map(({ name }) => name).toArray();
+  } catch {
+    return [];
+  }
 }
 
 /** The kernel function in which the thread sleeps; "0" while it runs, or if that is not shown. */

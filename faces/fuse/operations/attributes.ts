@@ -17,6 +17,7 @@ import { MountTop } from "../mount_top.ts";
 import { attrForCaller } from "./made_up.ts";
 import { dropSetid, modeWithoutSetid } from "./setid.ts";
 import type { OpenFile } from "../open_file.ts";
+import { checkNotReadElsewhere } from "../second_route.ts";
 import { TREE_PATH_XATTR } from "../tree_path.ts";
 import { ACCESS_XATTR } from "../../../9p/interface/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
@@ -127,6 +128,9 @@ export function attributeOperations(fs: FileSystem, isAway?: () => boolean): Ope
       const wanted = request.take(abi.setattr_in);
       const file = fileOf(inode, wanted.valid & Fattr.FH, wanted.fh);
       const change = changeOf(wanted, fs.owners.principals);
+      if (change.size !== undefined && change.size < inode.attr.size) {
+        await checkNotReadElsewhere(fs, inode, request);
+      }
       // chown(path, -1, -1) arrives as a request that changes nothing.
       const isEmptyChown = wanted.valid === 0 && (inode.attr.mode & S.IFMT) === S.IFREG;
       if (wanted.valid & Fattr.KILL_SUIDGID || isEmptyChown) {

@@ -19,6 +19,7 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { isMadeUp, isStream } from "../kernel_cache.ts";
 import { type FileSystem, isGone, type Operations, stale } from "../file_system.ts";
 import { type Inode, isSameFile } from "../inodes.ts";
+import { checkNotReadElsewhere } from "../second_route.ts";
 import { abi, Fopen, Fuse, PAGE_BYTES } from "../kernel/abi.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import { OpenFile } from "../open_file.ts";
@@ -144,7 +145,10 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       // at once.
       const isPlain = !(flags & O.TRUNC) && !isMadeUp(inode.attr);
       if (!isPlain || fs.isDistant(inode.dentries.at(-1)?.dir)) request.seen = undefined;
-      if (flags & O.TRUNC) await fs.lengths.settled(inode);
+      if (flags & O.TRUNC) {
+        await checkNotReadElsewhere(fs, inode, request);
+        await fs.lengths.settled(inode);
+      }
       using _cutting = flags & O.TRUNC ? fs.lengths.cutting(inode) : undefined;
       if (flags & O.TRUNC) {
         await fs.checkName(inode, request);
