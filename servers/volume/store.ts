@@ -1,3 +1,4 @@
+import type { RequestContext } from "../../9p/mod.ts";
 import type { StorageMode } from "../../lib/contents/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
 import type { LeftFile, Logged, Operation } from "../../state/operation/mod.ts";
@@ -111,6 +112,8 @@ export interface VolumeStore {
   /** The index may show changes from elsewhere that `events.restored` has not announced yet. */
   readonly isAhead: boolean;
   heldFiles: (() => number[]) | undefined;
+  /** Called at each read of a file's present contents. */
+  readonly onRead?: (file: { readonly ino: number; readonly version: number }, call: RequestContext) => void;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
   unrecorded: (() => { files: number; bytes: number }) | undefined;
   /** Whether writes stay in the log because settling them has failed. */

@@ -233,6 +233,7 @@ export function volume(
     },
 
     read(dentry, _handle, offset, into, call) {
+      store.onRead?.(dentry.inode, call);
       const paused = tree.open.beforeReading(dentry);
       if (paused === undefined) return read(store, dentry, offset, into, call);
       const buffer = new Uint8Array(into.byteLength);
@@ -241,11 +242,12 @@ export function volume(
         return typeof result === "number" ? buffer.subarray(0, result) : result;
       });
     },
-    lend: (dentry, _handle, offset, length) =>
+    lend(dentry, _handle, offset, length, call) {
       // An eviction may punch a hole under bytes that are still being sent.
-      tree.open.beforeReading(dentry) || store.cache.isBounded
-        ? undefined
-        : dentry.inode.contents?.lend(offset, length),
+      if (tree.open.beforeReading(dentry) || store.cache.isBounded) return undefined;
+      store.onRead?.(dentry.inode, call);
+      return dentry.inode.contents?.lend(offset, length);
+    },
     locks(dentry, handle, isLocked) {
       return isLocked && tree.open.locking(dentry, handle, isLocked);
     },

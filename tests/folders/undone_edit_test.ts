@@ -3,13 +3,14 @@ import assert from "node:assert/strict";
 import { order } from "../../faces/client/control/mod.ts";
 import { FolderNode, settle } from "./synced_folder.ts";
 
-Deno.test("a save that undoes an incoming edit is reported, and that version outlasts the thinning of history", async () => {
+Deno.test("a save that undoes an incoming edit which was read is reported, and that version outlasts the thinning of history", async () => {
   await using lab = await FolderNode.start();
   const f = await lab.folder({ stale: "list\n", reloaded: "list\n" }).add();
   for (const text of ["list\nbuy milk\n", "list\nbuy milk\nand tea\n"]) {
     for (const name of ["stale", "reloaded"]) await f.put(name, text);
     await settle(f);
   }
+  for (const name of ["stale", "reloaded"]) Deno.readFileSync(f.at(name));
   const saved = { stale: "list\ncall mum\n", reloaded: "list\nbuy milk\nand tea\ncall mum\n" };
   for (const [name, text] of Object.entries(saved)) f.write(name, text);
   await f.has(saved);
@@ -23,4 +24,69 @@ Deno.test("a save that undoes an incoming edit is reported, and that version out
   await order(lab.node.client, ["volume", "gc", "data"], "/ctl");
   assert.deepEqual(await f.history("stale"), [saved.stale, "list\nbuy milk\nand tea\n"]);
   assert.equal((await f.order("confirm")).undoneEdits, undefined);
+});
+
+const OLD = "one\ntwo\nthree\nfour\n";
+const INCOMING = `${OLD}call the dentist\n`;
+const SAVED = OLD.replace("one", "ONE");
+
+Deno.test("a save that undoes an incoming edit keeps it as a conflict file, unless a program has read it", async () => {
+  await using lab = await FolderNode.start();
+  const unread = ["unread", "renamedOver", "readAfterSave", "earlierRead", "scanned", "restarted"];
+  const read = ["onDisk", "inTree", "beforeRestart", "afterRestart"];
+  const all = [...unread, ...read];
+  const each = (names: string[], text: string, ending = "") =>
+    Object.fromEntries(names.map((name) => [name + ending, text]));
+  const f = await lab.folder(each(all, OLD)).add();
+  await f.put("earlierRead", `${OLD}call\n`);
+  await settle(f);
+  Deno.readFileSync(f.at("earlierRead"));
+  await lab.node.read(`${f.path}/earlierRead`);
+  for (const name of all) await f.put(name, INCOMING);
+  await settle(f);
+
+  // A new stamp makes the node read the file.
+  Deno.chmodSync(f.at("scanned"), 0o600);
+  await f.order("reread");
+  await settle(f);
+  for (const name of ["onDisk", "beforeRestart"]) Deno.readFileSync(f.at(name));
+  await lab.node.read(`${f.path}/inTree`);
+  f.write("../temporary", SAVED);
+  Deno.renameSync(f.at("../temporary"), f.at("renamedOver"));
+  for (const name of ["unread", "readAfterSave", "earlierRead", "scanned", "onDisk", "inTree"]) {
+    f.write(name, SAVED);
+  }
+  Deno.readFileSync(f.at("readAfterSave"));
+  await settle(f);
+
+  await f.whilePaused(() => Deno.readFileSync(f.at("restarted")));
+  Deno.readFileSync(f.at("afterRestart"));
+  for (const name of ["restarted", "beforeRestart", "afterRestart"]) f.write(name, SAVED);
+  await settle(f);
+  await f.has({ ...each(all, SAVED), ...each(unread, INCOMING, ".conflict") });
+  assert.deepEqual((await f.status()).undoneEdits?.map(({ path }) => path).sort(), read.sort());
+});
+
+Deno.test("a save that undoes an unread edit is not merged with a later edit", async () => {
+  await using lab = await FolderNode.start();
+  const f = await lab.folder({ list: `top\n\n${OLD}` }).add();
+  await f.put("list", `top\n\n${INCOMING}`);
+  await settle(f);
+  await f.whilePaused(async () => {
+    await f.put("list", `TOP\n\n${INCOMING}`);
+    f.write("list", `top\n\n${OLD}`);
+  });
+  await settle(f);
+  await f.has({ list: `TOP\n\n${INCOMING}`, "list.conflict": `top\n\n${OLD}` });
+});
+
+Deno.test("a large file that is saved over an unread version keeps that version", async () => {
+  await using lab = await FolderNode.start();
+  const old = "0123456789".repeat(300_000);
+  const f = await lab.folder({ large: old }).add();
+  await f.put("large", `${old}more`);
+  await settle(f);
+  f.write("large", old);
+  await settle(f);
+  await f.has({ large: old, "large.conflict": `${old}more` });
 });

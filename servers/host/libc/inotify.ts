@@ -4,6 +4,7 @@ import { procfd } from "./cstring.ts";
 
 /** Bits of an event's mask, from <linux/inotify.h>. */
 export const IN = {
+  ACCESS: 0x1,
   MODIFY: 0x2,
   ATTRIB: 0x4,
   CLOSE_WRITE: 0x8,
@@ -16,6 +17,7 @@ export const IN = {
   IGNORED: 0x8000,
   ONLYDIR: 0x100_0000,
   EXCL_UNLINK: 0x400_0000,
+  ONESHOT: 0x8000_0000,
 } as const;
 
 export interface InotifyEvent {

@@ -17,6 +17,8 @@ export interface Base {
   readonly damaged?: string;
   /** If these contents came from the tree: the earlier ones that an editor may still show, oldest first. */
   readonly replaced?: readonly Replaced[];
+  /** With `replaced`: a program is known to have read these contents in the folder. */
+  readonly isRead?: boolean;
 }
 
 /** In place of a base's hashes: they are those of the tree's file, which has not been read. See backup/adopt_tree.ts. */
@@ -42,6 +44,10 @@ export type Hold = "was ignored" | "syncthing" | "released";
 
 /** Selects the bases of growing files. No hash or time has a quotation mark or a space. */
 const IS_GROWING = `instr(rest, '"growing ') > 0`;
+/** Selects the bases that have `replaced`, but not `isRead`. No other part of a base is a list of objects. */
+const IS_UNREAD_ARRIVAL = "substr(rest, -3) = '}]]'";
+/** The second of the ctime, with which a stamp ends. */
+const CHANGED_SEC = "CAST(substr(folder_stamp, length(rtrim(folder_stamp, '0123456789.')) + 1) AS INTEGER)";
 const SCHEMA = `
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
   PRAGMA journal_size_limit = 4194304;
@@ -119,7 +125,7 @@ export class BaseIndex implements Disposable {
       ...split(path),
     ) as [Kind, number, string, string, string, string, string] | undefined;
     if (row === undefined) return undefined;
-    const [hashes, content, folder, tree, damaged, replaced] = JSON.parse(row[6]);
+    const [hashes, content, folder, tree, damaged, replaced, isRead] = JSON.parse(row[6]);
     const recorded = (
       id: string,
       stamp: string,
@@ -140,15 +146,16 @@ export class BaseIndex implements Disposable {
       content: content ?? undefined,
       damaged: damaged || undefined,
       ...replaced && { replaced },
+      ...isRead && { isRead },
       folder: recorded(row[2], row[3], folder),
       tree: recorded(row[4], row[5], tree),
     };
   }
 
-  set(path: string, { kind, size, hashes, content, damaged, replaced, folder, tree }: Base): void {
+  set(path: string, { kind, size, hashes, content, damaged, replaced, isRead, folder, tree }: Base): void {
     const packed = ({ mode, mtime, xattrs, version, growing }: Recorded) =>
       growing ? [mode, mtime, xattrs, version, `growing ${growing}`] : [mode, mtime, xattrs, version];
-    const optional = replaced ? [damaged ?? "", replaced] : damaged ? [damaged] : [];
+    const optional = replaced ? [damaged ?? "", replaced, ...isRead ? [true] : []] : damaged ? [damaged] : [];
     const rest = JSON.stringify([hashes, content, packed(folder), packed(tree), ...optional]);
     const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
     this.onSet?.(path, false);
@@ -196,12 +203,23 @@ export class BaseIndex implements Disposable {
 
   /** Some files and symlinks with the latest change times in the folder up to the second `untilSec`, the latest first. */
   lastChanged(untilSec: number): string[] {
-    // A stamp ends with the ctime.
-    const sec = "CAST(substr(folder_stamp, length(rtrim(folder_stamp, '0123456789.')) + 1) AS INTEGER)";
     const rows = this.#prepared(
-      `SELECT dir, name, ${sec} AS sec FROM bases WHERE kind != 'directory' AND sec BETWEEN 1 AND ? ORDER BY sec DESC LIMIT 64`,
+      `SELECT dir, name, ${CHANGED_SEC} AS sec FROM bases WHERE kind != 'directory' AND sec BETWEEN 1 AND ? ORDER BY sec DESC LIMIT 64`,
     ).all(untilSec);
     return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
+  }
+
+  /** The files whose incoming versions no program is known to have read, the latest first. */
+  unreadArrivals(max: number): string[] {
+    const sql = `SELECT dir, name FROM bases WHERE ${IS_UNREAD_ARRIVAL} ORDER BY ${CHANGED_SEC} DESC LIMIT ?`;
+    const rows = this.#prepared(sql).all(max);
+    return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
+  }
+
+  /** Sets `isRead` in the bases of a file of the folder. */
+  noteRead(id: string): void {
+    const rest = "json_insert(rest, '$[#]', json('true'))";
+    this.#write(`UPDATE bases SET rest = ${rest} WHERE folder_id = ? AND ${IS_UNREAD_ARRIVAL}`, id);
   }
 
   /** The regular files above a size, at or below a path. */

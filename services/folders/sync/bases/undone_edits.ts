@@ -1,6 +1,6 @@
 /**
- * An editor that has not reloaded its file overwrites the edits that arrived meanwhile. A deliberate undo looks the same, so the
- * save is synced as usual. The overwritten version is noted in the index, so that the report outlasts a restart.
+ * An editor that has not reloaded its file overwrites the edits that arrived meanwhile. If any program has read them, a deliberate
+ * undo looks the same, so the save is synced as usual. The overwritten version is noted in the index, so that the report outlasts a restart.
  */
 import { hashOf } from "../entry.ts";
 import type { Replaced, UndoneEdit } from "../types.ts";

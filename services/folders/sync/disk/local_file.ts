@@ -5,6 +5,7 @@ import { attribute, procfd, stat, statFd } from "../../../../servers/host/libc/m
 import { fileClosed, fileOpened } from "../../../../lib/supervisor/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
+import { unnoticed } from "./read_watches.ts";
 import { hasLocalOpener, hasLocalWriter } from "./local_writers.ts";
 import { ACCESS_ACL, modeWithoutAcl } from "../../../../lib/rights/mod.ts";
 import { isCoarse, settleMs } from "../../../../lib/time/racy_times.ts";
@@ -45,6 +46,10 @@ export class LocalFile implements Disposable {
 
   /** Fills `bytes`, or throws ESTALE. */
   readAt(start: number, bytes: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
+    return unnoticed(this.fd, this.entry.id, () => this.#readAt(start, bytes));
+  }
+
+  #readAt(start: number, bytes: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
     const { length } = bytes;
     for (let done = 0; done < length;) {
       const count = c.pread(this.fd, done === 0 ? bytes : bytes.subarray(done), length - done, start + done);
@@ -72,7 +77,8 @@ export class LocalFile implements Disposable {
   copyFrom(source: LocalFile, start: number, length: number): boolean {
     offsets[0][0] = offsets[1][0] = BigInt(start);
     for (let left = length; left > 0;) {
-      const count = c.copy_file_range(source.fd, offsets[0], this.fd, offsets[1], left, 0);
+      const copy = () => c.copy_file_range(source.fd, offsets[0], this.fd, offsets[1], left, 0);
+      const count = unnoticed(source.fd, source.entry.id, copy);
       if (count <= 0) return false;
       left -= count;
     }
@@ -158,7 +164,7 @@ export class LocalFile implements Disposable {
     const inherited = (before & S.IFMT) === S.IFDIR ? before & S.ISGID : 0;
     const isRefused = mode !== undefined &&
       c.fchmod(this.fd, copiedBits(before & S.IFMT | mode) | inherited) !== 0 && errno() === Errno.EPERM;
-    if (mtime !== undefined) c.futimens(this.fd, timesOf(mtime));
+    if (mtime !== undefined) unnoticed(this.fd, this.entry.id, () => c.futimens(this.fd, timesOf(mtime)));
     return !isRefused;
   }
 

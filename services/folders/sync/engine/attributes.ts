@@ -76,6 +76,7 @@ export async function syncAttributes(
     hashes: local.hashes!,
     content: isSameVersion ? base.content : undefined,
     replaced: base?.hashes === local.hashes ? base?.replaced : undefined,
+    isRead: base?.isRead,
   };
   if (toTree.length > 0 && pass.maySend(path)) {
     const expected = kind === "directory" ? undefined : remote.entry.stamp;

@@ -1,4 +1,5 @@
 import { backOffMs, reasonOf } from "../../../../os/mod.ts";
+import { Slice } from "../../../../lib/async/turns.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import type { Disk } from "../disk/disk.ts";
 import { Replacer } from "../disk/replacer.ts";
@@ -16,6 +17,7 @@ import type {
 } from "../types.ts";
 import { Backlog, type Deletion } from "../pending/backlog.ts";
 import { endFirstSync } from "./incoming_rules.ts";
+import { ArrivalReads } from "../bases/arrival_reads.ts";
 import { BaseIndex } from "../bases/base_index.ts";
 import { WaitingDeletions } from "./waiting_deletions.ts";
 import { Look, Marks } from "../pending/marks.ts";
@@ -91,6 +93,7 @@ export class FolderSync implements Watcher {
   readonly #sides: Sides;
   readonly #thin: ThinFolder;
   readonly #backlog = new Backlog();
+  readonly #reads = new ArrivalReads();
   readonly #rights = new RightsJournal();
   readonly #keptRights = new KeptRights();
   readonly #restored = new RestoredRights();
@@ -412,6 +415,7 @@ export class FolderSync implements Watcher {
     await this.#running;
     await this.#jobs.keepOnly(() => false);
     this.#watches.remove(this);
+    await this.#reads.close(this.#index);
     this.#replacer.close();
     this.#restored.close();
     // With the keys, both sides have been opened, so an earlier power cut has been allowed for.
@@ -509,7 +513,10 @@ export class FolderSync implements Watcher {
       }
       this.#keys = { identity: opened.identity, gear: gearTable(opened.key), idOf: chunkIds(opened.key) };
     }
+    this.#reads.store(index);
     if (opened.needsScan) {
+      const slice = new Slice();
+      await this.#reads.resume(disk, index, () => slice.yieldIfDue());
       this.#deletions.mayBeClone = disk.isLikeFat && !this.#options.isSingle;
       if (disk.isLikeFat) this.#contentChecks.requestAll();
       this.#backlog.clear();
@@ -595,6 +602,7 @@ export class FolderSync implements Watcher {
       replacer: this.#replacer,
       only: this.#only,
       jobs: this.#jobs,
+      reads: this.#reads,
       thin: this.#thin,
       rights: this.#rights,
       restored: this.#restored,

@@ -10,6 +10,8 @@ export interface Incoming {
   readonly size: number;
   readonly hashes: string;
   readonly replaced?: readonly Replaced[];
+  /** The folder's file was read by another thread or process than the folder's Worker. */
+  readonly isRead: boolean;
 }
 
 /** The folder's file that is about to be sent. `digest` is as in `Replaced`. */
@@ -18,20 +20,25 @@ export interface Saved {
   readonly bytes: Uint8Array | undefined;
 }
 
+/** Whether a program on this machine is known to have read the version that a save undoes. */
+export type Undone = "read" | "unread";
+
 /**
- * Has history keep the tree's file, which is as `base` has it, if the save undoes the edits that arrived with it. Returns the
- * number of the kept version. For a binary file or a long text, only a return to exactly the earlier contents can be seen.
+ * Defined if the save undoes the edits that arrived with `base`. For a binary file or a long text, only a return to exactly the
+ * earlier contents can be seen.
  */
-export async function keepIfUndone(
+export async function undoneArrival(
   volume: VolumeAccess,
   node: object,
   base: Incoming,
   saved: Saved,
-): Promise<number | undefined> {
+): Promise<Undone | undefined> {
   const { replaced = [] } = base;
   const isUndone = replaced.some(({ digest }) => digest === saved.digest) ||
     await undoesText(volume, base, saved);
-  return isUndone ? await volume.keepVersion(node) : undefined;
+  if (!isUndone) return undefined;
+  const isRead = base.isRead && !volume.readsFromFolders(node) || volume.wasRead(node);
+  return isRead ? "read" : "unread";
 }
 
 async function undoesText(volume: VolumeAccess, base: Incoming, { bytes }: Saved): Promise<boolean> {
