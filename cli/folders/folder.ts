@@ -43,7 +43,8 @@ interface AddOptions extends ConnectOptions {
 /** The commands that remove or replace, for their dry runs. */
 const EFFECTS: Readonly<Record<string, string>> = {
   confirm: "carry out any held deletion or other change that waits for a confirmation",
-  revert: "repair any damaged files, or else undo any held deletion and changes against the direction",
+  revert:
+    "repair any damaged files, or delete any held old files, or else undo any held deletion and changes against the direction",
 };
 
 const GROWING =
@@ -97,7 +98,8 @@ It also replaces databases that may be in use, sends files that were ignored,
 sends files in place of those whose contents the volume has lost, accepts
 another node's ignore rules, and accepts damaged files as edits. It ends the
 warnings about overwritten edits, and about a large deletion in a backup folder.
-A folder that waits to continue a backup is recorded as it is.
+A folder that waits to continue a backup is recorded as it is. Old files, which
+were deleted or moved away before the folder was added, come back on all nodes.
 Each call confirms one kind of change: the one that lux9 folder ls names first.`,
     ),
   ],
@@ -110,7 +112,8 @@ Each call confirms one kind of change: the one that lux9 folder ls names first.`
 sends its own again. A folder that waits to continue a backup gets the backup's
 files. Files that differ are kept as conflict files.
 If the folder has damaged files, this repairs only those, from the volume, a
-peer or a vault.`,
+peer or a vault. If it holds old files, which were deleted or moved away before
+the folder was added, this deletes only those from the folder.`,
     ),
   ],
 ];
@@ -140,8 +143,9 @@ function defineAdd(command: Command): void {
     .option("--no-wait", "return before the folder is in sync")
     .details(`
 Either side may be missing, or have files: each gets those of the other. Where
-they differ, the folder's file becomes NAME.conflict-…. For a folder that is
-synced already, this changes only the settings that you name.
+they differ, the folder's file becomes NAME.conflict-…. Files that the volume
+has deleted or moved wait for lux9 folder confirm. For a folder that is synced
+already, this changes only the settings that you name.
 In a mesh and without a PATH, a terminal asks whether to share the folder with
 all members. Otherwise it stays private, in a new volume if /data is shared.
 

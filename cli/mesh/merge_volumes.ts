@@ -164,7 +164,7 @@ async function compare(source: CopyLocation, target: CopyLocation): Promise<"abs
   return own !== undefined && await isSame(source, own, target, other) ? "same" : "differs";
 }
 
-async function isSame(a: CopyLocation, own: Attr, b: CopyLocation, other: Attr): Promise<boolean> {
+export async function isSame(a: CopyLocation, own: Attr, b: CopyLocation, other: Attr): Promise<boolean> {
   const type = own.mode & S.IFMT;
   if (type !== (other.mode & S.IFMT)) return false;
   if (type === S.IFLNK) return await a.side.readlink(a.path) === await b.side.readlink(b.path);

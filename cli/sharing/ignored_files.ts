@@ -119,7 +119,7 @@ async function readRules(file: CopyLocation): Promise<string> {
   return decodeRules(await startOf(file, BLOCK_BYTES));
 }
 
-function namesText(paths: ReadonlySet<string>): string {
+export function namesText(paths: ReadonlySet<string>): string {
   const more = paths.size > SHOWN_NAMES_MAX ? ` and ${paths.size - SHOWN_NAMES_MAX} more` : "";
   return visible([...paths].sort().slice(0, SHOWN_NAMES_MAX).join(", ")) + more;
 }

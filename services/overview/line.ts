@@ -95,6 +95,9 @@ export interface Line {
     readonly isOneWay: boolean;
     /** `held` counts the files of a continued backup that the folder would delete or replace. */
     readonly isContinuing?: boolean;
+    /** The number of names that are not sent because the volume has deleted or moved them. */
+    readonly oldFiles?: number;
+    readonly isSendOnly?: boolean;
     readonly canRefill?: boolean;
   };
 }

@@ -128,7 +128,7 @@ export class NodeOverview {
         const rows: FolderRow[] = JSON.parse(await tree.readText("/folders.json"));
         const row = rows.find((row) => row.folder === folder);
         // For a missing folder, `confirm` would accept any directory at its path.
-        if (row?.state !== "held" || row.deletions.folder + row.deletions.tree !== Number(rest[0])) {
+        if (row === undefined || undecidedFiles(row) !== Number(rest[0])) {
           throw new NineError(
             "EINVAL",
             `${folder} holds no deletion of ${rest[0]} files now: look at it again`,
@@ -143,4 +143,10 @@ export class NodeOverview {
     await using client = await ownClient(this.host, "overview", this.host.owner);
     return await act(await Tree.attach(client, { uname: this.host.owner.name }));
   }
+}
+
+/** The number of files in a held deletion, or of the old files that a folder holds. A token decides nothing else. */
+function undecidedFiles({ state, deletions, question, unconfirmed }: FolderRow): number | undefined {
+  if (state === "held") return deletions.folder + deletions.tree;
+  return question === "send deleted" ? unconfirmed : undefined;
 }

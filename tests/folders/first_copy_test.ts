@@ -59,6 +59,15 @@ async function firstCopy(t: Deno.TestContext, release: string | undefined): Prom
   await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
   await alpha.run("share", source, "--sync", "--as", "v");
   addLateFiles(source);
+  for (const dir of ["deleted before", "deleted during"]) {
+    const bytes = randomBytes(100_000);
+    for (const folder of [source, target]) {
+      Deno.mkdirSync(`${folder}/${dir}`);
+      Deno.writeFileSync(`${folder}/${dir}/photo`, bytes);
+    }
+  }
+  await alpha.run("folder", "scan", source);
+  Deno.removeSync(`${source}/deleted before`, { recursive: true });
   await alpha.run("folder", "scan", source);
   const config = `${alpha.home}/lux9.yaml`;
   const unlimited = Deno.readTextFileSync(config);
@@ -95,6 +104,17 @@ async function firstCopy(t: Deno.TestContext, release: string | undefined): Prom
     assert.equal((await command.output()).success, false);
     await morePhotosAppear();
     await checkIncomplete();
+  });
+
+  await t.step("files that were deleted before or during the transfer are held", async () => {
+    Deno.removeSync(`${source}/deleted during`, { recursive: true });
+    await using tree = await beta.tree();
+    await until("both are held", async () => (await foldersOf(tree))[0].unconfirmed === 2, WAIT_MS);
+    assert.doesNotMatch(await beta.run("ls", "/vol/v"), /deleted/);
+    for (const dir of ["deleted before", "deleted during"]) {
+      Deno.removeSync(`${target}/${dir}`, { recursive: true });
+    }
+    await until("none is held", async () => !(await foldersOf(tree))[0].unconfirmed, WAIT_MS);
   });
 
   await t.step("moving an incomplete directory moves only the files that it shows", async () => {

@@ -52,7 +52,11 @@ Deno.test("a folder is recognised", async (t) => {
       await lab.node.client.remove(`${f.path}/deleted`);
       Deno.removeSync(f.at("gone"));
       await sh('cp -a "$1" "$1.copy"', f.folder);
-      await (await new SyncedFolder(lab.node, f.folder + suffix, f.path).add()).has(FILES);
+      const again = await new SyncedFolder(lab.node, f.folder + suffix, f.path).add();
+      assert.deepEqual(again.onDisk(), FILES);
+      assert.match((await again.status()).reason!, /are not sent: deleted\. /);
+      await again.order("confirm");
+      await again.has(FILES);
     }
   });
 

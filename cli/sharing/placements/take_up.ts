@@ -8,6 +8,7 @@ import { mergeInto } from "../../mesh/merge_volumes.ts";
 import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { exactName } from "../../../lib/text/mesh_names.ts";
 import { BEFORE } from "../../../services/jobs/sharing/subscribe.ts";
+import { withoutFormerFiles } from "../former_files.ts";
 import { loadIgnoredFiles } from "../load_ignored_files.ts";
 
 /** Merges the volume with the id `own` into the volume `name`. A folder that showed the first now shows the second. */
@@ -69,15 +70,20 @@ export function takeUpFolder(
 
 async function addFiles(tree: Tree, source: CopyLocation, name: string, remark = ""): Promise<void> {
   const path = await pathOfVolume(tree, name);
-  const { copyUnignored } = await loadIgnoredFiles();
-  const { added, beside } = await copyUnignored(
-    tree,
-    source,
-    { name },
-    (from) => mergeInto(from, { side: remoteSide(tree), path }, BEFORE),
-  );
+  const { copyUnignored, namesText } = await loadIgnoredFiles();
+  const { added, beside, former } = await copyUnignored(tree, source, { name }, async (unignored) => {
+    const { source, former } = await withoutFormerFiles(tree, unignored, path);
+    return { ...await mergeInto(source, { side: remoteSide(tree), path }, BEFORE), former };
+  });
   await using root = await tree.walk(path);
   await root.fsync();
   print(`${counted(added, "file")} of this node added${remark}`);
   for (const each of beside) print(`  differs: ${visible(each)}`);
+  if (former.size === 0) return;
+  print(
+    `Left out ${counted(former.size, "name")} that the shared volume has deleted or moved: ${
+      namesText(former)
+    }. ` +
+      "To bring them back, copy them from the original",
+  );
 }

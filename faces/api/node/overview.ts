@@ -52,7 +52,7 @@ const ORDER = createRoute({
   path: "/api/v1/overview/folder",
   operationId: "commandFolder",
   tags,
-  summary: "Pause, resume or refill a synced folder, or decide on its held deletion",
+  summary: "Pause, resume or refill a synced folder, or decide on its held deletion or old files",
   request: { body: jsonBody(FolderOrder) },
   responses: { 204: { description: "It is done" } },
 });

@@ -196,9 +196,14 @@ function filesFor(
   return { files, isCut };
 }
 
-/** Maps each file that was ever at a path to the record at which it last left the path, or Infinity. */
-export function filesAt(past: PastReader, names: readonly string[], onCut?: () => void): Map<number, number> {
-  let at: readonly NameTarget[] = [{ ino: ROOT_INO, since: 0, until: Infinity }];
+/** Maps each file that was ever at a path to the record at which it last left the path, or Infinity. The path begins at `top`. */
+export function filesAt(
+  past: PastReader,
+  names: readonly string[],
+  onCut?: () => void,
+  top: number = ROOT_INO,
+): Map<number, number> {
+  let at: readonly NameTarget[] = [{ ino: top, since: 0, until: Infinity }];
   for (const name of names) {
     at = at.flatMap((folder) =>
       past.led(folder.ino, name, FILES_MAX).flatMap(({ ino, ...led }) => {

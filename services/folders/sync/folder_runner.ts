@@ -50,7 +50,7 @@ export interface RunningFolder {
   scan(options?: ScanOptions): Promise<void>;
   /** Lets held deletions go, or accepts another directory at the folder's path. */
   confirm(): Promise<void>;
-  /** Repairs damaged files, or else undoes held deletions and the changes that the direction keeps back. */
+  /** Repairs damaged files, or deletes held old files, or else undoes held deletions and the changes that the direction keeps back. */
   revert(): Promise<void>;
   stop(): Promise<void>;
   /** Stops, and deletes the index. Both sides keep their files. */

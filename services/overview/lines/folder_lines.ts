@@ -37,6 +37,8 @@ export function folderLines(
       held: heldCount(row),
       isOneWay: row.direction !== "both",
       ...row.isContinuing && { isContinuing: true },
+      ...row.question === "send deleted" &&
+        { oldFiles: row.unconfirmed, isSendOnly: row.direction === "send-only" },
       ...row.canRefill && { canRefill: true },
     },
   };

@@ -82,6 +82,18 @@ export async function overview(me: Person): Promise<void> {
   await me.sees("Restored lost.txt");
   assert.ok(existsSync(`${folder}/lost.txt`));
 
+  await lab.lux9("folder", "rm", folder);
+  await lab.lux9("rm", "/data/plans/lost.txt");
+  await lab.lux9("folder", "add", folder, "/data/plans");
+  await me.follow("Overview");
+  await me.sees("deleted or moved away in the volume are not sent: lost.txt");
+  await me.press(`Decide ${folder}`);
+  await me.press(me.size === "phone" ? "Delete them here" : "Bring them back");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await lab.lux9("status", "--wait");
+  assert.equal(await lab.read("/data/plans/lost.txt", "second"), me.size === "phone" ? undefined : "found");
+  assert.equal(existsSync(`${folder}/lost.txt`), me.size !== "phone");
+
   await me.goTo("Mesh");
   await me.find("img", "Routes. desk to laptop: direct").waitFor();
   assert.deepEqual(JSON.parse(await lab.lux9("cat", "/routes.json")).nodes, [{

@@ -1,4 +1,4 @@
-/** The question of a continued backup ends with two commands. In the web UI, buttons take their place. */
+/** The questions about a continued backup and about old files end with commands. In the web UI, buttons take their place. */
 export function withoutCommands(question: string): string {
-  return question.replace(/(?<=you decide): lux9 folder confirm .*/s, "");
+  return question.replace(/(?<=you decide): lux9 folder confirm .*/s, "").replace(/\. Delete them here\b.*/s, "");
 }

@@ -83,7 +83,7 @@ function row(line: Line, refresh: () => Promise<void>): Child {
   const hasTag = level !== "ok" || kind !== "link" && kind !== "backup";
   const path = pathOf(line);
   const needsVault = kind === "backup" && line.data === undefined;
-  const hasButton = folder?.state === "paused" || folder?.state === "held" || folder?.canRefill ||
+  const hasButton = folder?.state === "paused" || folder?.state === "held" || folder?.canRefill || folder?.oldFiles ||
     needsVault && command?.startsWith("lux9 vault add");
   return div(
     "row",
@@ -91,7 +91,7 @@ function row(line: Line, refresh: () => Promise<void>): Child {
       "grow",
       h("strong", {}, path ? h("a", { href: link("files", path) }, visible(name)) : visible(name)),
       hasTag && [" ", line.isWarning ? span("tag unknown", "warning") : span(`tag ${level}`, TAGS[level])],
-      h("p", {}, visible(folder?.isContinuing ? withoutCommands(text) : text)),
+      h("p", {}, visible(folder?.isContinuing || folder?.oldFiles ? withoutCommands(text) : text)),
       progress &&
         h("progress", {
           "aria-label": visible(name),
@@ -126,7 +126,7 @@ function pathOf({ kind, name, folder }: Line): string | undefined {
 
 function folderActions(
   { name: folder, text }: Line,
-  { path, state, held, isOneWay, isContinuing, canRefill }: NonNullable<Line["folder"]>,
+  { path, state, held, isOneWay, isContinuing, oldFiles, isSendOnly, canRefill }: NonNullable<Line["folder"]>,
   refresh: () => Promise<void>,
 ): Child {
   const order = (action: string, held?: number) => post("overview/folder", { folder, action, held });
@@ -160,6 +160,18 @@ function folderActions(
       "Restore the backup's files": () => order("revert", held),
       "Record the folder as it is": () => order("confirm", held),
     });
+  const decideOld = () =>
+    dialog("Bring back deleted files?", [
+      h("p", {}, visible(`${withoutCommands(text)}.`)),
+      h(
+        "p",
+        { class: "muted" },
+        "This folder has not changed them since. If you bring them back, every machine gets them again under their old names.",
+      ),
+    ], {
+      ...!isSendOnly && { "Delete them here": () => order("revert", oldFiles) },
+      "Bring them back": () => order("confirm", oldFiles),
+    });
   const refill = () =>
     dialog(`Refill ${visible(folder)}?`, [
       h("p", {}, "If its disk is only unplugged, cancel and plug it in: syncing then goes on by itself."),
@@ -168,6 +180,7 @@ function folderActions(
   return [
     canRefill && action("Refill", refill, "primary"),
     held > 0 && action("Decide", isContinuing ? decideBackup : decide, "primary"),
+    oldFiles !== undefined && action("Decide", decideOld, "primary"),
     state === "paused"
       ? action("Resume", () => order("resume"), "primary")
       : action("Pause", () => order("pause")),

@@ -40,7 +40,10 @@ export interface Recorded {
 export type Stamps = readonly [name: string, folder: string, tree: string];
 
 /** Why a name that no rule ignores is not sent, or that the user has allowed it. */
-export type Hold = "was ignored" | "syncthing" | "released";
+export type Hold = IgnoreHold | OldFileHold;
+export type IgnoreHold = "was ignored" | "syncthing" | "released";
+/** See engine/old_files.ts. `old STAMP`: with this stamp, the file equals a version that was deleted or moved away. */
+export type OldFileHold = "maybe old" | `old ${string}` | "wanted";
 
 /** Selects the bases of growing files. No hash or time has a quotation mark or a space. */
 const IS_GROWING = `instr(rest, '"growing ') > 0`;

@@ -21,6 +21,7 @@ import { ArrivalReads } from "../bases/arrival_reads.ts";
 import { BaseIndex } from "../bases/base_index.ts";
 import { WaitingDeletions } from "./waiting_deletions.ts";
 import { Look, Marks } from "../pending/marks.ts";
+import { endOldFileSearch, releaseOldFiles } from "./old_files.ts";
 import { Pass, type PassOptions } from "./pass.ts";
 import { unmarkRestingFiles } from "./send/growing_files.ts";
 import { recoverSends } from "./send/recover_sends.ts";
@@ -221,10 +222,11 @@ export class FolderSync implements Watcher {
         dismissSilentEdits(index);
         dismissUndoneEdits(index);
       }
+      if (question === "send deleted") releaseOldFiles(index, new Set(paths));
       for (const path of paths) {
         if (question === "send ignored") index.setHold(path, "released");
         else if (question === "accept damage") acceptDamage(index, path);
-        else this.#backlog.released.add(path);
+        else if (question !== "send deleted") this.#backlog.released.add(path);
         this.#marks.add(path, Look.ALL);
       }
       await this.#deletions.confirm(index, held);
@@ -233,29 +235,36 @@ export class FolderSync implements Watcher {
   }
 
   /**
-   * Repairs the damaged files, or else undoes the held deletions and the changes that the direction keeps back. Without a
-   * base, both sides keep all they have.
+   * Repairs the damaged files, or deletes the held old files, or else undoes the held deletions and the changes that the direction
+   * keeps back. Without a base, both sides keep all they have.
    */
   async revert(): Promise<void> {
     // After a start, the held deletions are known only once a pass has found them again.
     await this.settled();
     if (this.#continuationQuestion && !this.#failure) return this.#answerContinuation("reverted");
-    const damaged = this.#options.direction === "send-only" ? [] : this.#backlog.damagedPaths();
     // While deletions are held, the status names only those.
-    if (damaged.length > 0 && this.#deletions.heldSide === undefined) {
-      this.#orders.push(() => {
-        for (const path of damaged) {
-          this.#backlog.repairing.add(path);
-          this.#marks.add(path, Look.ALL);
-        }
-      });
-      return this.settled();
+    if (this.#options.direction !== "send-only" && this.#deletions.heldSide === undefined) {
+      const damaged = this.#backlog.damagedPaths();
+      if (damaged.length > 0) return this.#review(damaged, this.#backlog.repairing);
+      const { question, paths = [] } = this.#unconfirmed() ?? {};
+      if (question === "send deleted") return this.#review(paths, this.#backlog.discarding);
     }
     const paths = this.#deletions.heldPaths();
     if ((this.#options.direction ?? "both") !== "both") paths.push(...this.#backlog.pathsOf("unsynced"));
     this.#orders.push((index) => {
       for (const path of paths) {
         index.forget(path);
+        this.#marks.add(path, Look.ALL);
+      }
+    });
+    return this.settled();
+  }
+
+  /** Has the next pass look at these paths, and find them in a set of the backlog. */
+  #review(paths: readonly string[], ordered: Set<string>): Promise<void> {
+    this.#orders.push(() => {
+      for (const path of paths) {
+        ordered.add(path);
         this.#marks.add(path, Look.ALL);
       }
     });
@@ -541,6 +550,7 @@ export class FolderSync implements Watcher {
     await this.#pass(disk, index, new Map());
     if (isScan) this.#scannedAt = beganAt;
     endFirstSync(index, this.#backlog);
+    endOldFileSearch(disk, index, this.#backlog);
     if (isFull) noteJournalsSeen(index);
     this.#replacer.dropPartials(disk, () => this.#backlog.pathsOf("retry"));
     if (isFull || this.#isUnwatched && !wasUnwatched) {

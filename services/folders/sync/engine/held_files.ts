@@ -9,7 +9,7 @@ import type { IgnoreRules } from "../ignore/ignore_rules.ts";
 import { rulesIn, syncthingRulesIn } from "../ignore/rule_files.ts";
 import type { SyncthingRules } from "../ignore/syncthing_rules.ts";
 import { Unconfirmed } from "../pending/backlog.ts";
-import type { BaseIndex, Hold } from "../bases/base_index.ts";
+import type { BaseIndex, IgnoreHold } from "../bases/base_index.ts";
 import { Errno, errnoOf } from "../../../../os/mod.ts";
 import { isIgnoredByChance } from "./git/git.ts";
 import type { Pass } from "./pass.ts";
@@ -27,7 +27,7 @@ export function checkNotHeld(
   syncthing: readonly SyncthingRules[],
 ): void {
   if (direction === "receive-only") return;
-  const excluding = index.holds.has(path) ? undefined : excludingRules(index, path, syncthing);
+  const excluding = ignoreHoldOf(index, path) ? undefined : excludingRules(index, path, syncthing);
   if (excluding?.unreadable !== undefined) {
     throw new Unconfirmed(
       "send ignored",
@@ -36,7 +36,7 @@ export function checkNotHeld(
   }
   // Stored, since other nodes can change these rules too.
   if (excluding) index.setHold(path, "syncthing");
-  const hold = index.holds.get(path);
+  const hold = ignoreHoldOf(index, path);
   if (hold !== undefined && hold !== "released") throw new Unconfirmed("send ignored", REASONS[hold]);
 }
 
@@ -54,7 +54,7 @@ export async function holdIgnored(
   let hasHeld = false;
   const onDisk = (path: string) =>
     isMoved && path.length >= top.length ? movedTo + path.slice(top.length) : path;
-  function keep(path: string, hold: Hold): void {
+  function keep(path: string, hold: IgnoreHold): void {
     index.setHold(movedTo + path.slice(top.length), hold);
     hasHeld = true;
   }
@@ -89,7 +89,7 @@ export async function holdIgnored(
       const isIgnored = [rules, exclusions.patterns].some((one) =>
         one?.ignores(path, isDirectory) && !isIgnoredByChance(pass, one, path, isDirectory)
       );
-      let hold = isIgnored ? "was ignored" as const : index.holds.get(path);
+      let hold = isIgnored ? "was ignored" as const : ignoreHoldOf(index, path);
       if (!hold && excludingRules(index, path, syncthing) && !index.stamps(path)) hold = "syncthing";
       if (hold !== undefined && hold !== "released") keep(path, hold);
       else if (isDirectory) await visit(path, rules, syncthing);
@@ -101,8 +101,14 @@ export async function holdIgnored(
 
 export function forgetRemovedHolds(disk: Disk, index: BaseIndex): void {
   for (const path of index.holds.keys()) {
-    if (attempt(() => disk.find(path) === undefined)) index.setHold(path, undefined);
+    const isSynced = !ignoreHoldOf(index, path) && index.stamps(path) !== undefined;
+    if (isSynced || attempt(() => disk.find(path) === undefined)) index.setHold(path, undefined);
   }
+}
+
+function ignoreHoldOf(index: BaseIndex, path: string): IgnoreHold | undefined {
+  const hold = index.holds.get(path);
+  return hold === "was ignored" || hold === "syncthing" || hold === "released" ? hold : undefined;
 }
 
 /** The confirmation of a directory covers everything in it. */

@@ -84,10 +84,14 @@ export function beginFirstSync(index: BaseIndex): void {
 
 /** Call after a pass. The first sync lasts until all rules have arrived. */
 export function endFirstSync(index: BaseIndex, backlog: Backlog): void {
-  if (!index.meta(FIRST_SYNC)) return;
-  if (backlog.retries().some(({ path, isUnfinished }) => isUnfinished || holdsRules(split(path)[1]))) return;
+  if (!index.meta(FIRST_SYNC) || awaitsFirstFiles(backlog)) return;
   index.setMeta(FIRST_SYNC, "");
   index.commit();
+}
+
+/** Whether files are still being copied, or a directory waits for its rules. */
+export function awaitsFirstFiles(backlog: Backlog): boolean {
+  return backlog.retries().some(({ path, isUnfinished }) => isUnfinished || holdsRules(split(path)[1]));
 }
 
 /** Undefined for a symlink or a large file, either of which would stop the sync of its directory. */

@@ -15,6 +15,7 @@ import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retiredFile } f
 import type { TreeCalls, TreeRoot } from "../tree/tree_side.ts";
 import type { FolderSpec } from "../types.ts";
 import { beginFirstSync } from "./incoming_rules.ts";
+import { beginOldFileSearch } from "./old_files.ts";
 import { keepPrivate } from "./keep_private.ts";
 import { BaseIndex } from "../bases/base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
@@ -103,6 +104,8 @@ export class Sides {
     await followRenumbering(index, tree, treeRoot);
     if (index.meta("tree") !== identity) {
       const hadFiles = index.totals().files > 0;
+      // The folder was in step with this replica, so it is not old. A new directory at its path is there to be filled.
+      const isSameReplica = index.meta("tree")?.startsWith(identity.replace(/\S+$/, ""));
       // Without bases, each side gets the other's files.
       index.forgetAll();
       removeSendNotes(index);
@@ -112,7 +115,10 @@ export class Sides {
         // The index must never be ahead of the volume.
         index.setMeta("position", await tree.sync());
         beginContinuation(index);
-      } else if (hadFiles && !this.acceptsOther) this.notice = OTHER_VOLUME;
+      } else {
+        if (!isSameReplica) await this.#beginOldFileSearch(index);
+        if (hadFiles && !this.acceptsOther) this.notice = OTHER_VOLUME;
+      }
       index.setMeta("confirmed", String(await tree.confirmed()));
       index.setMeta("tree", identity);
       needsScan = true;
@@ -153,6 +159,7 @@ export class Sides {
     } else if (this.acceptsOther) index.setMeta("tree", "");
     else {
       removeSendNotes(index);
+      await this.#beginOldFileSearch(index);
       const lacking = await fitToCopy(disk, index, () => this.#yieldIfDue());
       const returning = this.#canRefill ? await returningText(tree, lacking) : undefined;
       this.notice = returning ? `${COPIED_FOLDER}. ${returning}` : COPIED_FOLDER;
@@ -166,6 +173,12 @@ export class Sides {
     if (!backup) return false;
     const { isOneWay = false, isTakenOver = false } = await tree.coverage();
     return isOneWay && (isNew && isTakenOver || await hasFiles(root));
+  }
+
+  /** A backup that no other machine may change must get all files of its folder. */
+  async #beginOldFileSearch(index: BaseIndex): Promise<void> {
+    const { backup, tree } = this.#options;
+    if (!backup || !(await tree.coverage()).isOneWay) beginOldFileSearch(index);
   }
 
   #yieldIfDue(): Promise<void> | undefined {

@@ -55,6 +55,7 @@ const QUESTIONS = [
   "replace unreadable",
   "accept rules",
   "accept damage",
+  "send deleted",
 ] as const;
 export type Question = typeof QUESTIONS[number];
 
@@ -121,6 +122,8 @@ export class Backlog {
   readonly released = new Set<string>();
   /** The damaged files that the user has asked to repair. That holds for one repair, whether it succeeds or not. */
   readonly repairing = new Set<string>();
+  /** The old files that the user has asked to delete. That holds for one pass. */
+  readonly discarding = new Set<string>();
   /** The directories into which a first copy is putting files. */
   readonly filling = new Set<string>();
   readonly busy = new BusyFiles();
@@ -144,6 +147,7 @@ export class Backlog {
 
   end(): void {
     this.leftovers.end();
+    this.discarding.clear();
     if (!this.#items.values().some((item) => item.kind === "retry" && item.isUnfinished)) {
       this.filling.clear();
     }
@@ -307,6 +311,11 @@ export class Backlog {
     if (this.#items.get(path)?.kind === "deletion") this.#items.delete(path);
   }
 
+  /** Drops this question about a path, which is being decided anew. */
+  withdraw(path: string, question: Question): void {
+    if (this.questionAt(path) === question) this.#items.delete(path);
+  }
+
   /** Drops the problems of a path that is ignored now. Only a directory that was synced can have some below it. */
   ignored(path: string, wasSyncedDirectory: boolean): void {
     const below = wasSyncedDirectory
@@ -445,7 +454,9 @@ function gapKindOf(item: Item, holdsDeletions: boolean): PointGap["kind"] | unde
   if ("damage" in item) return item.damage === "edited" ? "held" : undefined;
   // The other questions are about changes on their way into the folder.
   if (item.question) {
-    return ["send ignored", "replace unreadable"].includes(item.question) ? "held" : undefined;
+    return ["send ignored", "send deleted", "replace unreadable"].includes(item.question)
+      ? "held"
+      : undefined;
   }
   if (item.kind === "skipped" && item.isIncoming) return undefined;
   if (item.isFailure) return "unreadable";

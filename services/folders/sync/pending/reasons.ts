@@ -40,6 +40,13 @@ export function unconfirmedReason(
       return `Another node has changed the ignore rules in ${names}. They do not apply here yet, as ignored files get no backup. ${reason}. To accept the rules: ${command}`;
     case "send ignored":
       return `Files that were ignored until now are not sent: ${names}. Name them in .lux9ignore, or send them with ${command}`;
+    case "send deleted": {
+      // The node writes nothing to a send-only folder.
+      const discard = spec.direction === "send-only"
+        ? "Delete them here"
+        : `Delete them here with lux9 folder revert ${shellWord(spec.folder)}`;
+      return `Files that were deleted or moved away in the volume are not sent: ${names}. ${discard}, or bring them back on all nodes with ${command}`;
+    }
     case "accept damage":
       return `${names}: ${reason}. ${
         repairAdvice(spec, paths[0])
