@@ -69,15 +69,15 @@ Deno.test("a save that undoes an incoming edit keeps it as a conflict file, unle
 
 Deno.test("a save that undoes an unread edit is not merged with a later edit", async () => {
   await using lab = await FolderNode.start();
-  const f = await lab.folder({ list: `top\n\n${OLD}` }).add();
-  await f.put("list", `top\n\n${INCOMING}`);
+  const f = await lab.folder({ "list.txt": `top\n\n${OLD}` }).add();
+  await f.put("list.txt", `top\n\n${INCOMING}`);
   await settle(f);
   await f.whilePaused(async () => {
-    await f.put("list", `TOP\n\n${INCOMING}`);
-    f.write("list", `top\n\n${OLD}`);
+    await f.put("list.txt", `TOP\n\n${INCOMING}`);
+    f.write("list.txt", `top\n\n${OLD}`);
   });
   await settle(f);
-  await f.has({ list: `TOP\n\n${INCOMING}`, "list.conflict": `top\n\n${OLD}` });
+  await f.has({ "list.txt": `TOP\n\n${INCOMING}`, "list.txt.conflict": `top\n\n${OLD}` });
 });
 
 Deno.test("a large file that is saved over an unread version keeps that version", async () => {
