@@ -31,6 +31,7 @@ export { cpu as "320" } from "./cpu/service.ts";
 export { forward as "325" } from "./forward/service.ts";
 export { links as "330" } from "./links/service.ts";
 export { folders as "340" } from "./folders/service.ts";
+export { handover as "341" } from "./handover/service.ts";
 export { places as "342" } from "./places/service.ts";
 export { space as "345" } from "./space/service.ts";
 export { update as "350" } from "./update/service.ts";

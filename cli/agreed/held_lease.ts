@@ -20,7 +20,7 @@ export class HeldLease {
   trouble = "no answer from the voters";
   /** `sentMs` has changed. */
   readonly changed = new Subscribers();
-  /** `release` begins to wait for the node. */
+  /** The end of the lease has to wait for the node. */
   readonly waiting = new Subscribers();
 
   constructor(

@@ -12,17 +12,15 @@ import { note, print, printJson, visible, warn } from "../base/output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { progress } from "../base/terminal/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
-import { pause } from "../../lib/async/pause.ts";
-import { warnOfStaleVolumes } from "./stale_volumes.ts";
+import { awaitEarlierChanges, recordChanges } from "./handover.ts";
 
 const TTL_SECONDS = 30;
-/** The exit after a short command waits this long at most for the check of the volumes. */
-const CHECK_MS_MAX = 3000;
 
 interface Options extends ConnectOptions {
   readonly ttl?: number;
   readonly nonblock?: boolean;
   readonly wait?: number;
+  readonly sync?: boolean;
   readonly list?: boolean;
   readonly json?: boolean;
   readonly free?: boolean;
@@ -40,7 +38,8 @@ export function define(command: Command): void {
       parseTtl,
     )
     .option("-n, --nonblock", "give up at once if the lock is held")
-    .option("-w, --wait <time>", "give up if the lock is still held after this time", waitSecondsOf)
+    .option("-w, --wait <time>", "give up if the command cannot start within this time", waitSecondsOf)
+    .option("--no-sync", "do not wait for the changes that earlier holders made in shared volumes")
     .option("--list", "list the locks that are held")
     .option("--json", "without a command: as JSON")
     .option("--free", "wait until the lease of a dead holder has run out; fail if the holder renews it")
@@ -52,6 +51,10 @@ the name, and LUX9_FENCE, a number that is higher for each holder. The lock is
 held until the command and all that it started have ended. If the lease cannot
 be renewed, they are killed before it runs out. The exit code is the command's,
 or ${NOT_HELD} if the lock was held by another or was lost.
+
+The command starts when this node shows what earlier holders changed in shared
+volumes and their synced folders. If those changes do not arrive, it does not
+run, and the exit code is ${NOT_HELD} too.
 
 Examples:
   lux9 lock backup ./backup.sh
@@ -101,13 +104,27 @@ async function lock(given: string | undefined, words: string[], options: Options
   else print(lockText(name, lease));
 }
 
-async function run(job: Job, waiter: LockWaiter, ttlMs: number, options: ConnectOptions): Promise<never> {
-  const { held, fence } = await waiter.take(ttlMs, job.ready) ?? giveUp(waiter.obstacle);
+async function run(job: Job, waiter: LockWaiter, ttlMs: number, options: Options): Promise<never> {
+  const { held, fence, hasHandover } = await waiter.take(ttlMs, job.ready) ?? giveUp(waiter.obstacle);
+  const release = async () => {
+    progress.end();
+    if (hasHandover) await recordChanges(held, waiter.lock);
+    await held.release(ttlMs);
+  };
+  if (hasHandover) {
+    let releasing: Promise<void> | undefined;
+    using _signals = job.beforeDying(() => releasing = release());
+    const obstacle = await awaitEarlierChanges(held, waiter, { skips: options.sync === false });
+    // The signal's listener ends this process.
+    if (releasing) await new Promise(() => {});
+    if (obstacle) {
+      await release();
+      giveUp(obstacle);
+    }
+  }
   held.changed.subscribe(() =>
     job.tell(held.sentMs > -Infinity ? { kind: "renewed", sentMs: held.sentMs } : { kind: "lost" })
   );
-  // The check runs beside the command, so that the lock is held no longer for it.
-  const checked = Promise.race([warnOfStaleVolumes(options, waiter.lastHolder), pause(CHECK_MS_MAX)]);
   const outcome = await job.run({ LUX9_LOCK: waiter.lock, LUX9_FENCE: `${fence}` }, {
     ttlMs,
     sentMs: held.sentMs,
@@ -116,8 +133,7 @@ async function run(job: Job, waiter: LockWaiter, ttlMs: number, options: Connect
     giveUp(`The lock ${visible(waiter.lock)} was lost while the command ran: ${held.trouble}`);
   }
   held.waiting.subscribe(() => job[Symbol.dispose]());
-  await held.release(ttlMs);
-  await checked;
+  await release();
   job.exit(outcome === "unstarted" ? NOT_STARTED : outcome);
 }
 

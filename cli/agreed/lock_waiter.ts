@@ -18,6 +18,8 @@ const RETRY_MS = 1000;
 export interface Taken {
   readonly held: HeldLease;
   readonly fence: number;
+  /** False if the mesh shares no volume, or the node runs the previous release. */
+  readonly hasHandover: boolean;
 }
 
 /** Waits for a lock through everything that can end by itself. */
@@ -26,8 +28,6 @@ export class LockWaiter {
   readonly #endMs: number;
   /** Why the lock is not held yet. */
   obstacle = "";
-  /** The last node that was seen to hold the lock. */
-  lastHolder: string | undefined;
   #hasWarned = false;
 
   constructor(readonly connectOptions: ConnectOptions, readonly lock: string, readonly timeoutMs: number) {
@@ -37,11 +37,11 @@ export class LockWaiter {
 
   /** Undefined when the timeout has run out. Resolves only after `ready`, with a lease that is fresh then. */
   async take(ttlMs: number, ready: Promise<unknown>): Promise<Taken | undefined> {
-    const firstMs = this.timeoutMs === 0 ? Infinity : Math.max(this.#leftMs, FIRST_ANSWER_MS);
-    for (let withinMs = firstMs; withinMs > 0; withinMs = this.#leftMs) {
+    const firstMs = this.timeoutMs === 0 ? Infinity : Math.max(this.leftMs, FIRST_ANSWER_MS);
+    for (let withinMs = firstMs; withinMs > 0; withinMs = this.leftMs) {
       const sentMs = uptimeMs();
       try {
-        const { holder, lease } = await askAnew(
+        const { holder, lease, hasHandover = false } = await askAnew(
           this.connectOptions,
           { kind: "take", name: this.#name, ttlMs },
           withinMs,
@@ -49,13 +49,13 @@ export class LockWaiter {
         if (holder) {
           const held = new HeldLease(this.connectOptions, { name: this.#name, holder }, ttlMs, sentMs);
           await ready;
-          if (await isFreshSoon(held)) return { held, fence: lease!.fence };
+          if (await isFreshSoon(held)) return { held, fence: lease!.fence, hasHandover };
           await held.release(0);
           throw new Error(`The voters answer too slowly for this --ttl: ${held.trouble}`);
         }
         this.#heldBy(lease);
         // The holder has left since. That is worth one more request, even with no time left.
-        if (!lease && this.#leftMs <= 0) return await this.take(ttlMs, ready);
+        if (!lease && this.leftMs <= 0) return await this.take(ttlMs, ready);
       } catch (thrown) {
         await this.#bear(thrown);
       }
@@ -65,12 +65,12 @@ export class LockWaiter {
 
   /** "renewed" if the holder shows that it is alive, undefined when the timeout has run out. */
   async outlast({ fence, renewal }: LeaseStatus): Promise<"gone" | "renewed" | undefined> {
-    while (this.#leftMs > 0) {
+    while (this.leftMs > 0) {
       try {
         const { lease } = await askAnew(
           this.connectOptions,
           { kind: "wait", name: this.#name, renewal },
-          this.#leftMs,
+          this.leftMs,
         );
         if (lease?.fence !== fence) return "gone";
         if (lease.renewal !== renewal) return "renewed";
@@ -81,18 +81,18 @@ export class LockWaiter {
     }
   }
 
-  get #leftMs(): number {
+  get leftMs(): number {
     return this.#endMs - uptimeMs();
   }
 
   /** Asks the own node only, so it adds nothing to the changes that wait for a quorum. */
   async #untilFree(): Promise<void> {
-    while (this.#leftMs > 0) {
+    while (this.leftMs > 0) {
       try {
         const { lease, trouble } = await askAnew(
           this.connectOptions,
           { kind: "wait", name: this.#name },
-          this.#leftMs,
+          this.leftMs,
         );
         if (trouble) this.obstacle = trouble;
         else if (lease) this.#heldBy(lease);
@@ -107,18 +107,17 @@ export class LockWaiter {
 
   #heldBy(lease: LeaseStatus | undefined): void {
     this.#hasWarned = false;
-    if (lease) this.lastHolder = lease.node;
     progress.tell(this.obstacle = lockText(this.lock, lease));
   }
 
   async #bear(thrown: unknown): Promise<void> {
     if (this.timeoutMs === 0 || !isPassing(thrown)) throw thrown;
-    if (thrown instanceof Unanswered && this.#leftMs <= LOOK_MS && this.obstacle) return;
+    if (thrown instanceof Unanswered && this.leftMs <= LOOK_MS && this.obstacle) return;
     this.obstacle = reasonOf(thrown);
-    if (this.#leftMs <= 0) return;
+    if (this.leftMs <= 0) return;
     if (!this.#hasWarned) warn(`Still waiting for the lock ${visible(this.lock)}: ${this.obstacle}`);
     this.#hasWarned = true;
-    await sleep(Math.min(RETRY_MS, this.#leftMs));
+    await sleep(Math.min(RETRY_MS, this.leftMs));
   }
 }
 
@@ -127,7 +126,7 @@ export function lockText(name: string, lease: LeaseStatus | undefined): string {
 }
 
 /** Taking can have been slow. The first renewal is on its way then. */
-async function isFreshSoon(held: HeldLease): Promise<boolean> {
+export async function isFreshSoon(held: HeldLease): Promise<boolean> {
   for (const endMs = uptimeMs() + held.ttlMs; held.age >= START_AGE; await sleep(LOOK_MS)) {
     if (uptimeMs() > endMs) return false;
   }

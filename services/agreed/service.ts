@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { NineError, plainAttr, Qt, reasonOf, type RequestContext, S, type User } from "../../9p/mod.ts";
 import { namesOf } from "../../namespace/mod.ts";
-import type { Deed, NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
+import type { Deed, Handover, NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
 import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { PolicyReports } from "../../node/policies/policy_reports.ts";
@@ -23,6 +23,8 @@ export interface AgreedService extends Service {
   /** Undefined until somebody uses it. */
   readonly loaded: NodeAgreed | undefined;
   load(): Promise<NodeAgreed>;
+  /** Called by the service `handover`, which starts later. */
+  setHandover(handover: Handover): void;
   /** The node is in this mesh from now on, or in none. */
   enter(mesh: RunningMesh | undefined): Promise<void>;
   /** Takes what a member says about `/agreed`. */
@@ -40,6 +42,7 @@ export const agreed = declareService({
     let mesh: RunningMesh | undefined;
     let loading: Promise<NodeAgreed> | undefined;
     let loaded: NodeAgreed | undefined;
+    const handover = Promise.withResolvers<Handover>();
     let isWanted = false;
     let isClosed = false;
     let logged = { reason: "", ms: 0 };
@@ -75,6 +78,7 @@ export const agreed = declareService({
         home,
         owned,
         onDeed,
+        handover: () => handover.promise,
         refusedTexts: refused.texts,
         onError,
         onPolicies: (files) => inForce.update(files),
@@ -111,6 +115,7 @@ export const agreed = declareService({
         return loaded;
       },
       load,
+      setHandover: handover.resolve,
       enter,
       async receive(peer, bytes) {
         isWanted = true;

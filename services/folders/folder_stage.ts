@@ -20,7 +20,7 @@ const STALLED_AGAIN_MS = 5000;
 const stalls = new WeakMap<RunningFolder, string>();
 
 /** A folder of the node. Without `running` it is paused, or has a `failure`. */
-export interface KnownFolder extends Pick<FolderSpec, "folder" | "path" | "direction"> {
+export interface KnownFolder extends Pick<FolderSpec, "folder" | "path" | "direction" | "isSingle"> {
   readonly running?: RunningFolder;
   readonly failure?: string;
 }

@@ -19,6 +19,7 @@ import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { shareOf } from "./sync/disk/linked_directory.ts";
 import { FolderMonitor } from "./folder_monitor.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
+import { type AwaitedChanges, awaitReceived, awaitSent } from "./folder_handover.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
 import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
 import { checkFolder, checkPlace, type FolderLocation } from "./check_place.ts";
@@ -337,6 +338,25 @@ export class NodeFolders {
   async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {
     const sending = (await this.#foldersOf(volume)).filter(({ direction }) => direction !== "receive-only");
     return (await Promise.all(sending.map((one) => flushFolder(one, signal)))).flatMap((gap) => gap ?? []);
+  }
+
+  /** Waits until the volume has what was changed in its folders since a time of day. Returns why it has not. */
+  async awaitSent(volume: string, sinceMs: number, signal: AbortSignal): Promise<string | undefined> {
+    const folders = await this.#foldersOf(volume);
+    return (await Promise.all(folders.map((one) => awaitSent(one, sinceMs, signal)))).find(Boolean);
+  }
+
+  /** Waits until the volume's folders show these changes. Returns why one does not. */
+  async awaitReceived(
+    volume: string,
+    changes: AwaitedChanges,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    for (const one of await this.#foldersOf(volume)) {
+      const [place] = one.isSingle ? [] : await foldersInVolume(this.#options, volume, [one]);
+      const trouble = await awaitReceived(one, place?.path, changes, signal);
+      if (trouble) return trouble;
+    }
   }
 
   async #foldersOf(volume: string): Promise<KnownFolder[]> {

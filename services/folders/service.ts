@@ -14,6 +14,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import type { AwaitedChanges } from "./folder_handover.ts";
 import type { NestedFolder } from "./nested_folders.ts";
 import type { BackedUpFolder } from "./folder_reports.ts";
 import type { SyncedFolder } from "../../node/policies/node_policies.ts";
@@ -120,6 +121,18 @@ export const folders = declareService({
       async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {
         await starting;
         return [...await catchUp(volume, signal), ...await all.value?.flush(volume, signal) ?? []];
+      },
+      async awaitSent(volume: string, sinceMs: number, signal: AbortSignal): Promise<string | undefined> {
+        await starting;
+        return await all.value?.awaitSent(volume, sinceMs, signal);
+      },
+      async awaitReceived(
+        volume: string,
+        changes: AwaitedChanges,
+        signal: AbortSignal,
+      ): Promise<string | undefined> {
+        await starting;
+        return await all.value?.awaitReceived(volume, changes, signal);
       },
       /** Syncs a folder that is not in `folders`, until the caller stops it. */
       start: async (spec: FolderSpec): Promise<RunningFolder> => await (await all.get()).start(spec),

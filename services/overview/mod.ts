@@ -6,6 +6,5 @@
 export { CopyTracker } from "./copy_tracker.ts";
 export { type Line, type Overview, vaultLineName } from "./line.ts";
 export { lineKey, linesOf, passesCheck, unsentStages, type WaitResult } from "./outcomes.ts";
-export { staleVolumes } from "./stale_volumes.ts";
 export type { Problem, Problems } from "./problems.ts";
 export { readOverview } from "./read_overview.ts";

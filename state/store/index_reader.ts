@@ -2,6 +2,7 @@ import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { NineError } from "../../os/mod.ts";
 import { ChangeReader, type Span } from "./history/change_reader.ts";
 import { type RecordAuthor, recordAuthors } from "./history/record_authors.ts";
+import { type RecordTransaction, transactionsOf } from "./history/transactions_of.ts";
 import { SHORTENED, type Shortened, shortenedOf } from "./history/shortened_history.ts";
 import { ChunkRows } from "./chunk_rows.ts";
 import { type MeshNames, nodeNames } from "./copies/node_names.ts";
@@ -113,6 +114,11 @@ export class IndexReader implements Disposable {
   /** See `recordAuthors`. */
   authorsIn(span: Span): RecordAuthor[] {
     return recordAuthors(this.#db, span);
+  }
+
+  /** See `transactionsOf`. */
+  transactionsOf(author: Author, from: number, to: number): RecordTransaction[] {
+    return transactionsOf(this.#db, author, from, to);
   }
 
   /** See `areConcurrent`. */

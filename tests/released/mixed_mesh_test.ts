@@ -72,6 +72,25 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
     }
   });
 
+  await test.step("a lock passes files on from a holder of the previous release, which stores the notes too", async () => {
+    const put = (node: LabNode, text: string) => {
+      const script = `echo ${text} | ${node.launcher} --home ${node.home} put - /vol/today/number`;
+      return node.run("lock", "--wait", "60s", "number", "--", "sh", "-c", script);
+    };
+    await put(today, "1");
+    assert.match(await last.run("cat", "--final", "/agreed/.locks/number"), /"spans"/);
+    await until(
+      "the number arrives",
+      async () => (await last.try("cat", "/vol/today/number")).out === "1\n",
+      WAIT_MS,
+    );
+    await put(last, "2");
+    const cat = [today.launcher, "--home", today.home, "cat", "/vol/today/number"];
+    assert.equal(await today.run("lock", "number", "--", ...cat), "2\n");
+    assert.match(await last.run("cat", "--final", "/agreed/.locks/number"), /"caughtUp"/);
+    await today.run("rm", "/vol/today/number");
+  });
+
   await test.step({
     name: "each mounts a folder that the other serves",
     ignore: rigMissing() !== undefined,

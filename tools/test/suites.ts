@@ -229,7 +229,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
     "translators/engine/",
   ],
   "tests/configuration/": ["node/", "namespace/"],
-  "tests/agreed/": ["mesh/"],
+  "tests/agreed/": ["mesh/", "services/handover/"],
   "tests/borrows/": ["namespace/", "cli/base/held_command/", "faces/fuse/"],
   "tests/conformance/": ["9p/", "lib/", "os/libc/", "servers/", "namespace/", "services/hosting/"],
   "tests/damage/": ["state/"],

@@ -52,6 +52,23 @@ export class Job implements Disposable {
     this.ready = this.#reports.next();
   }
 
+  /** Until it is disposed of, a signal that would end this process calls `cleanUp` first. For the time before `run`. */
+  beforeDying(cleanUp: () => Promise<void>): Disposable {
+    const listeners = new DisposableStack();
+    for (const name of PASSED_ON) {
+      if (name === "SIGWINCH" || hasSignal(this.#caller.ignored, SIGNALS[name])) continue;
+      const listener = async () => {
+        listeners.dispose();
+        this.#wasInterrupted = name === "SIGINT";
+        await cleanUp();
+        this.exit(128 + SIGNALS[name]);
+      };
+      Deno.addSignalListener(name, listener);
+      listeners.defer(() => Deno.removeSignalListener(name, listener));
+    }
+    return listeners;
+  }
+
   /** Says why, where the command cannot be started. */
   async run(variables: Readonly<Record<string, string>>, lease?: Plan["lease"]): Promise<Outcome> {
     progress.end();

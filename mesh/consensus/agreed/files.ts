@@ -51,6 +51,7 @@ export function agreedFiles(
   folder: Folder,
   { uid, gid }: { uid: Principal; gid: Principal },
   onDeed: Rpc["onDeed"],
+  handover: Rpc["handover"],
 ): FileServer<Dentry, Handle> {
   const { places } = folder;
   const rpc = places.detached(RPC, false);
@@ -186,7 +187,10 @@ export function agreedFiles(
         if (call.user.standing !== "owner") {
           throw new NineError("EACCES", `Only the node's owner may use ${RPC}`);
         }
-        return { flags, rpc: new Rpc(folder.agreement, onDeed, (...write) => folder.admit(...write)) };
+        return {
+          flags,
+          rpc: new Rpc(folder.agreement, onDeed, (...write) => folder.admit(...write), handover),
+        };
       }
       if (dentry.isDirectory) return { flags };
       if (!canWrite(flags)) return { flags, bytes: folder.bytesOf(dentry) };

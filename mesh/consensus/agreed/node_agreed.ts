@@ -1,16 +1,18 @@
 import { Buffer } from "node:buffer";
 import { Errno, errnoOf, type FileServer, NineError, type Principal, type User } from "../../../9p/mod.ts";
-import { isPolicy, type Lease, Ledger, type Unnamed } from "../ledger/mod.ts";
+import { isClaim, isPolicy, type Lease, Ledger, type Refusal, type Unnamed } from "../ledger/mod.ts";
 import type { Signer } from "../../membership/mod.ts";
 import { type DrawnBlock, type Host, Replica } from "../protocol/mod.ts";
-import { agreedJournal, isJournalUsed, keptLeaseEnds } from "../../home/mod.ts";
+import { agreedJournal, isJournalUsed, keptLeaseEnds, type LeaseEnd } from "../../home/mod.ts";
 import type { RunningMesh } from "../../runtime/mod.ts";
 import type { RefusedTexts } from "../../../lib/saves/mod.ts";
 import { Subscribers } from "../../../os/mod.ts";
 import { Agreement, type Final } from "./agreement.ts";
 import { type AgreedConflict, conflictsIn, isConflictPath } from "./conflicts.ts";
+import { EndedLeases } from "./ended_leases.ts";
 import { agreedFiles } from "./files.ts";
 import { Folder, type FolderOptions } from "./folder.ts";
+import type { Handover } from "./handover.ts";
 import { aloneHost, meshHost } from "./hosts.ts";
 import { Journal } from "./journal.ts";
 import { Links } from "./links.ts";
@@ -37,6 +39,7 @@ export interface NodeAgreedOptions {
   onDeed(deed: Deed, user: User): void;
   onError(thrown: unknown, path?: string): void;
   refusedTexts(): Promise<RefusedTexts>;
+  handover(): Promise<Handover>;
 }
 
 /** `/agreed` of a node, which stays in the tree when the node joins or leaves a mesh. */
@@ -49,6 +52,7 @@ export class NodeAgreed {
   #links: Links | undefined;
   /** The last final state that was reported to the node. */
   #told = Ledger.EMPTY;
+  #ended = new EndedLeases();
   /** The paths in `#told` that have the name of a conflict file. */
   readonly #conflictPaths = new Set<string>();
 
@@ -70,7 +74,7 @@ export class NodeAgreed {
       // In a mesh, each change is told when it is final.
       if (this.#links || reason || event !== "create" && event !== "write") return;
       options.onChanged([{ event, path, user: user.name }]);
-    }) as FileServer<object>;
+    }, options.handover) as FileServer<object>;
   }
 
   /** Undefined without a mesh. */
@@ -96,6 +100,7 @@ export class NodeAgreed {
     const links = mesh && new Links(mesh, agreement, onError);
     this.#agreement = agreement;
     this.#links = links;
+    this.#ended = new EndedLeases();
     if (brought) resetVoters(agreement, mesh!.kept, undefined, brought);
     this.membershipChanged();
     if (isJournalUsed(journal.path)) agreement.stir();
@@ -113,6 +118,16 @@ export class NodeAgreed {
     return this.#agreement!.replica.final.ledger;
   }
 
+  /** The state with the changes that are not final yet. */
+  get provisional(): Ledger {
+    return this.#agreement!.replica.provisional;
+  }
+
+  /** No lease of this name has ended with a higher fence. */
+  endedFenceMax(name: string): number {
+    return this.#ended.fenceMax(name);
+  }
+
   /** This node's key among the ledger's members. */
   get member(): string {
     return this.#agreement!.host.identity.key;
@@ -126,6 +141,11 @@ export class NodeAgreed {
   /** Makes a change as this node, and waits until it is final. */
   async decide(change: Unnamed, signal: AbortSignal): Promise<void> {
     await this.#agreement!.decide(change, signal);
+  }
+
+  /** Makes a change as this node, without waiting. Resolves with the reason if it is refused in the end. */
+  submit(change: Unnamed): Promise<Refusal | undefined> {
+    return this.#agreement!.submit(change).outcome.then(({ refusal }) => refusal);
   }
 
   get voters(): VotersStatus {
@@ -186,22 +206,31 @@ export class NodeAgreed {
     const { home, onError } = this.#options;
     try {
       for (const { read, remove } of keptLeaseEnds(home)) {
-        try {
-          this.#agreement!.submit({ ...read(), kind: "release" }).outcome.then(remove).catch(onError);
-        } catch (thrown) {
+        Promise.try(() => this.#release(read())).then(remove, (thrown) => {
           onError(thrown);
           if (thrown instanceof SyntaxError || errnoOf(thrown) === Errno.EINVAL) remove();
-        }
+        }).catch(onError);
       }
     } catch (thrown) {
       onError(thrown);
     }
   }
 
+  async #release(end: LeaseEnd): Promise<void> {
+    const isHeld = () => this.ledger.get("leases", end.name)?.holder === end.holder;
+    if (typeof end.name === "string" && !isClaim(end.name) && this.#links && isHeld()) {
+      const handover = await this.#options.handover();
+      while (handover.isNeeded() && isHeld() && (await handover.finish(end)).state === "waiting");
+      handover.writeNote(end);
+    }
+    await this.submit({ ...end, kind: "release" });
+  }
+
   #tell({ ledger }: Final): Promise<void> | undefined {
     const { owned, onChanged, onPolicies, onError } = this.#options;
     const before = this.#told;
     this.#told = ledger;
+    this.#ended.note(ledger);
     if (ledger !== before) this.progressed.emit();
     const isLostHere = (lease: Lease | null) =>
       lease?.state === "lost" && lease.by === this.#agreement!.host.identity.key;

@@ -10,7 +10,9 @@ import {
   type RequestContext,
   type User,
 } from "../../../9p/mod.ts";
+import { isClaim } from "../ledger/mod.ts";
 import type { Agreement } from "./agreement.ts";
+import type { Handover, Waited } from "./handover.ts";
 import { awaitLease, dropLease, leasesNamed, type LeaseStatus, leaseStatus, takeLease } from "./leases.ts";
 
 const REQUEST_BYTES_MAX = 128 * 1024;
@@ -36,6 +38,9 @@ const REQUEST = z.discriminatedUnion("kind", [
     keepMs: number.default(0),
     isRetry: z.boolean().default(false),
   }),
+  // If the answer to `take` has `hasHandover`, the holder sends these before and after its command.
+  z.strictObject({ kind: z.literal("begin"), name: text, holder: text, skips: z.boolean().default(false) }),
+  z.strictObject({ kind: z.literal("finish"), name: text, holder: text }),
   z.strictObject({ kind: z.literal("renew"), name: text, holder: text }),
   z.strictObject({ kind: z.literal("release"), name: text, holder: text, code: number.optional() }),
   z.strictObject({ kind: z.literal("show"), name: text }),
@@ -63,7 +68,9 @@ export interface Answers {
   read: { readonly data: string; readonly version: number; readonly height: number };
   write: { readonly height: number };
   /** `holder` is set if the request got the lease. */
-  take: { readonly holder?: string; readonly lease?: LeaseStatus | undefined };
+  take: { readonly holder?: string; readonly lease?: LeaseStatus | undefined; readonly hasHandover?: true };
+  begin: Waited;
+  finish: Waited;
   renew: { readonly height: number };
   release: { readonly height: number };
   show: { readonly lease?: LeaseStatus | undefined };
@@ -83,6 +90,7 @@ export class Rpc {
     readonly agreement: Agreement,
     readonly onDeed: (deed: Deed, user: User) => void,
     readonly admit: (path: string, user: string, data: string, signal: AbortSignal) => Promise<void>,
+    readonly handover: () => Promise<Handover>,
   ) {}
 
   write(data: Uint8Array): number {
@@ -114,7 +122,7 @@ export class Rpc {
     const admitted = request.kind === "write"
       ? this.admit(request.path, user.name, request.data, signal)
       : Promise.resolve();
-    const outcome = await admitted.then(() => answer(this.agreement, request, signal)).catch((thrown) => {
+    const outcome = await admitted.then(() => answer(this, request, signal)).catch((thrown) => {
       report(
         deedOf(
           request,
@@ -130,7 +138,7 @@ export class Rpc {
 }
 
 async function answer(
-  agreement: Agreement,
+  { agreement, handover }: Rpc,
   request: Parsed,
   signal: AbortSignal,
 ): Promise<Answer> {
@@ -144,10 +152,18 @@ async function answer(
     case "write":
       return { height: (await agreement.decide({ ...request, time: Date.now() }, signal)).height };
     case "renew":
-    case "release":
       return { height: (await agreement.decide(request, signal)).height };
-    case "take":
-      return await takeLease(agreement, request, signal);
+    case "release":
+      (await handover()).writeNote(request);
+      return { height: (await agreement.decide(request, signal)).height };
+    case "take": {
+      const hasHandover = !isClaim(request.name) && (await handover()).isNeeded();
+      return { ...await takeLease(agreement, request, signal), ...hasHandover && { hasHandover } };
+    }
+    case "begin":
+      return await (await handover()).begin(request, request.skips);
+    case "finish":
+      return await (await handover()).finish(request);
     case "drop": {
       const { name, fence, renewal } = request;
       return { isGone: await dropLease(agreement, { name, fence, renewal }, signal) };

@@ -99,6 +99,11 @@ export class MeshVolume {
     return [...this.#dialled];
   }
 
+  /** Whether a member's replica has a stream with this one. */
+  isConnectedTo(member: Key): boolean {
+    return this.#antiEntropy.peers().some(({ peer }) => peer.key === member);
+  }
+
   /** Takes note of who is there, and disconnects members that have gone or lost their access. */
   renew(): void {
     const { mesh, id, isPaused } = this.#options;

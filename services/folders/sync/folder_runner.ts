@@ -25,6 +25,8 @@ import type {
   FolderStatus,
   RightsCursor,
   ScanOptions,
+  UnsyncedPath,
+  UnsyncedQuery,
 } from "./types.ts";
 import type { WorkerCalls } from "./worker.ts";
 
@@ -40,6 +42,13 @@ export interface RunningFolder {
    * `awaitedMs` passes that time, so that busy files and databases are copied without their usual pause.
    */
   progress(awaitedMs?: number): Promise<FolderProgress | undefined>;
+  /**
+   * The time of day after which the folder has not changed, or Infinity if only a scan can tell. Undefined while the Worker
+   * waits for a disk.
+   */
+  changedMs(): Promise<number | undefined>;
+  /** A change that a pass has looked at, and that is not copied yet. */
+  findUnsynced(query: UnsyncedQuery): Promise<UnsyncedPath | undefined>;
   /** For a backup, which passes the cursors of its last reports. Undefined while the Worker waits for a disk. */
   report(cursors: readonly RightsCursor[]): Promise<FolderReport | undefined>;
   /** Reports a change of this directory that inotify does not show. */
@@ -181,6 +190,11 @@ export class FolderRunner {
         tell();
         const progress = await answer(ANSWER_MS, sync().progress(awaitedMs));
         return progress && room.amendProgress(progress);
+      },
+      changedMs: async () => await answer(ANSWER_MS, sync().changedMs()),
+      findUnsynced: async (query) => {
+        const answered = await answer(STALL_MS, sync().findUnsynced(query).then((found) => ({ found })));
+        return answered ? answered.found : { path: "", isStuck: true, reason: "Its disk does not answer" };
       },
       report: async (cursors) => await answer(STATUS_MS, sync().report(cursors)),
       noticed: async (path) =>

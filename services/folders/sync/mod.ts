@@ -17,6 +17,8 @@ export type {
   IncomingChange,
   Notes,
   RightsCursor,
+  UnsyncedPath,
+  UnsyncedQuery,
 } from "./types.ts";
 export { IGNORE_FILE, IgnoreRules } from "./ignore/ignore_rules.ts";
 export { decodeRules } from "./ignore/decode_rules.ts";

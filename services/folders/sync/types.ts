@@ -155,6 +155,20 @@ export interface FolderProgress extends Pick<FolderStatus, "state" | "reason" | 
   readonly steps: number;
 }
 
+/** Asks about the changes of one side: those at some paths or at any, or those since a time of day. */
+export type UnsyncedQuery =
+  | { readonly side: "tree"; readonly paths?: readonly string[] }
+  | { readonly side: "folder"; readonly sinceMs: number };
+
+/** A change that is not copied yet. */
+export interface UnsyncedPath {
+  readonly path: string;
+  /** It has failed, or waits for the user. */
+  readonly isStuck: boolean;
+  readonly isCopying?: boolean;
+  readonly reason?: string;
+}
+
 /** The directory of a folder's volume in the home, and the folder's path from the volume's root. */
 export interface VolumeLocation {
   readonly volumeFolder: string;

@@ -111,6 +111,11 @@ export class PastReader {
     }
   }
 
+  /** Whether thinning has kept the whole tree after this record. */
+  isWhole(seq: number): boolean {
+    return this.#wholeUpTo(seq) === seq;
+  }
+
   #wholeUpTo(last: number): number {
     const { value } = (this.#sql.meta.get(KEPT) ?? {}) as { value?: Uint8Array };
     const { from, points } = unpackKept(value);

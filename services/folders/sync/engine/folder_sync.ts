@@ -14,8 +14,11 @@ import type {
   FolderStatus,
   RightsCursor,
   ScanOptions,
+  UnsyncedPath,
+  UnsyncedQuery,
 } from "../types.ts";
 import { Backlog, type Deletion } from "../pending/backlog.ts";
+import { findUnsynced } from "../pending/find_unsynced.ts";
 import { endFirstSync } from "./incoming_rules.ts";
 import { ArrivalReads } from "../bases/arrival_reads.ts";
 import { BaseIndex } from "../bases/base_index.ts";
@@ -129,6 +132,7 @@ export class FolderSync implements Watcher {
   /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
   readonly #noticedMs = { next: Infinity, running: Infinity };
   #steps = 0;
+  #changedMs = Date.now();
   /** The paths that a failed pass has changed but not made durable. With a base, a name that a power cut undoes would count as deleted. */
   #notDurable: ReadonlySet<string> = new Set();
 
@@ -182,6 +186,7 @@ export class FolderSync implements Watcher {
       splitCompanion(path).database !== only
     ) return;
     if (path.includes(".lux9-new-") || path.includes(".lux9-old-")) return;
+    this.#changedMs = Date.now();
     if (isOngoing) this.#contentChecks.written(path);
     this.#mark(path, isDeep ? Look.FOLDER_BELOW : 0, isOngoing ? WRITING_MS : GATHER_MS);
   }
@@ -350,6 +355,17 @@ export class FolderSync implements Watcher {
     const lookedMs = performance.timeOrigin + Math.min(now, next, running);
     const copiedMs = state === "held" ? lookedMs : Math.min(lookedMs, performance.timeOrigin + sinceMs);
     return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps };
+  }
+
+  changedMs(): number {
+    this.#watches.read();
+    if (this.#isUnwatched) return Infinity;
+    // Directories are watched from their first scan on.
+    return this.#scannedAt ? this.#changedMs : Date.now();
+  }
+
+  findUnsynced(query: UnsyncedQuery): UnsyncedPath | undefined {
+    return findUnsynced({ root: this.#root, items: this.#backlog.items, held: this.#deletions.held }, query);
   }
 
   report(cursors: readonly RightsCursor[]): FolderReport {

@@ -27,6 +27,8 @@ export type Item =
     readonly isHarmless?: boolean;
     /** It waits for a long job, or for its contents. */
     readonly isUnfinished?: boolean;
+    /** Its contents have not reached the volume yet. */
+    readonly isAwaited?: boolean;
     readonly lacksContents?: boolean;
     /** The file changed while it was being read. */
     readonly isSpoilt?: boolean;
@@ -259,7 +261,7 @@ export class Backlog {
     this.filling.add(split(path)[0]);
     const { sinceMs } = this.#retried(path);
     const dueMs = performance.now() + AWAITED_MS + 10 * this.#items.size;
-    this.#items.set(path, { kind: "retry", dueMs, tries: 0, sinceMs, isUnfinished: true });
+    this.#items.set(path, { kind: "retry", dueMs, tries: 0, sinceMs, isUnfinished: true, isAwaited: true });
   }
 
   isRetried(path: string): boolean {
@@ -434,6 +436,10 @@ export class Backlog {
         return kind ? [{ kind, count: 1, paths: [path] }] : [];
       }),
     );
+  }
+
+  get items(): ReadonlyMap<string, Item> {
+    return this.#all();
   }
 
   #all(): ReadonlyMap<string, Item> {

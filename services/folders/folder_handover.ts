@@ -1,0 +1,118 @@
+/**
+ * A folder's part in passing a lock on. Unlike `flushFolder`, these wait only for certain changes, so that an unrelated file
+ * holds up no lock.
+ */
+import { awaitStage, type Clock, STALL_MS } from "../../lib/stages/mod.ts";
+import { realClock } from "../../lib/time/real_clock.ts";
+import { isWithin } from "../../os/mod.ts";
+import { factsOf, type KnownFolder } from "./folder_stage.ts";
+import type { UnsyncedPath, UnsyncedQuery } from "./sync/mod.ts";
+
+const LOOK_MS = { first: 5, last: 250 };
+
+/** The changes of a volume that its folders must show. */
+export interface AwaitedChanges {
+  /** Their paths from the volume's root. It is called only if a folder is behind. */
+  paths(): Promise<{ readonly known: readonly string[]; readonly hasUnknown: boolean }>;
+  /** Is told what the wait is for. */
+  onWait(text: string): void;
+}
+
+/** Waits until the volume has what was changed in the folder since a time of day. Returns why it has not. */
+export async function awaitSent(
+  known: KnownFolder,
+  sinceMs: number,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { running, direction, folder } = known;
+  if (running === undefined || direction === "receive-only") return undefined;
+  const clock = realClock(signal);
+  // A Worker that has ended is reported by the wait below, and its successor scans.
+  const changedMs = await running.changedMs().catch(() => undefined);
+  if (changedMs !== undefined && changedMs < sinceMs) return undefined;
+  if (changedMs === Infinity) running.scan({ withTree: false }).catch(() => {});
+  const trouble = await awaitLooked(known, clock);
+  if (trouble === "missing") return undefined;
+  return trouble ? `${folder}: ${trouble}` : await awaitCopied(known, { side: "folder", sinceMs }, clock);
+}
+
+/** Waits until the folder shows these changes. `top` is its path in the volume, if that is known. Returns why it does not. */
+export async function awaitReceived(
+  known: KnownFolder,
+  top: string | undefined,
+  { paths, onWait }: AwaitedChanges,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { running, direction, folder, failure } = known;
+  if (direction === "send-only" || running === undefined && failure === undefined) return undefined;
+  const clock = realClock(signal);
+  onWait(folder);
+  const trouble = failure ?? await awaitLooked(known, clock);
+  // No command can read an old file from a disk that is unplugged.
+  if (trouble === "missing") return undefined;
+  if (!trouble && await running!.findUnsynced({ side: "tree" }) === undefined) return undefined;
+  const { known: all, hasUnknown } = await paths();
+  const inside = top === undefined ? [] : pathsBelow(top, all);
+  const mayHaveMore = hasUnknown || top === undefined;
+  if (trouble) return inside.length > 0 || mayHaveMore ? `${folder}: ${trouble}` : undefined;
+  // Where the paths are not known, a file that is stuck is no evidence that it is one of them.
+  if (mayHaveMore) await awaitCopied(known, { side: "tree" }, clock, onWait);
+  return await awaitCopied(known, { side: "tree", paths: inside }, clock, onWait);
+}
+
+function pathsBelow(top: string, paths: readonly string[]): string[] {
+  return paths.flatMap((path) => {
+    if (isWithin(top, path)) return [""];
+    return path.startsWith(`${top}/`) ? [path.slice(top.length + 1)] : [];
+  });
+}
+
+/** Waits until the engine has looked at all that it has noticed. Returns `missing`, or why it has not. */
+async function awaitLooked(known: KnownFolder, clock: Clock): Promise<string | undefined> {
+  let facts = await factsOf(known);
+  async function look() {
+    const { state, nowMs, lookedMs, steps } = facts = await factsOf(known);
+    if (state === "missing" || known.running!.isBlocked) return "gone";
+    // The engine tries again after a failure, and its Worker may still be starting.
+    return nowMs === undefined || state === "failing"
+      ? undefined
+      : { taken: nowMs, passed: lookedMs!, steps };
+  }
+  // A pass can leave work for the next one, as after a rename.
+  for (let pass = 0; pass < 2 && (facts.state !== "synced" || facts.lookedMs !== facts.nowMs); pass++) {
+    if (await awaitStage(look, clock)) continue;
+    return facts.state === "missing" ? "missing" : facts.reason ?? "It has stopped making progress";
+  }
+}
+
+/** Waits until the folder has copied the changes that the query asks about. Returns why it has not. */
+async function awaitCopied(
+  known: KnownFolder,
+  query: UnsyncedQuery,
+  clock: Clock,
+  onWait?: (text: string) => void,
+): Promise<string | undefined> {
+  let facts = await factsOf(known);
+  const awaitedMs = facts.nowMs;
+  let movedMs = clock.nowMs();
+  for (let restMs = LOOK_MS.first;; restMs = Math.min(2 * restMs, LOOK_MS.last)) {
+    const found = await known.running!.findUnsynced(query);
+    const { steps } = facts;
+    facts = await factsOf(known, awaitedMs);
+    // A pass that fails forgets what was not copied.
+    if (found === undefined) {
+      return facts.state === "failing" ? `${known.folder}: ${facts.reason}` : undefined;
+    }
+    const text = textOf(known.folder, found);
+    if (found.isCopying && facts.steps !== steps) movedMs = clock.nowMs();
+    if (found.isStuck || clock.nowMs() - movedMs > STALL_MS) return text;
+    // A file that is written all the time is never in sync, and its copy has the earlier writes.
+    if (facts.copiedMs! >= awaitedMs! && facts.failures === 0 && facts.state !== "held") return undefined;
+    onWait?.(text);
+    await clock.sleep(restMs);
+  }
+}
+
+function textOf(folder: string, { path, reason }: UnsyncedPath): string {
+  return `${folder}${path && `/${path}`}${reason ? `: ${reason}` : ""}`;
+}

@@ -1,0 +1,33 @@
+import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import { declareService } from "../../node/service/declaration.ts";
+import { agreed } from "../agreed/service.ts";
+import { log } from "../base/log/service.ts";
+import { folders } from "../folders/service.ts";
+import { mesh } from "../mesh/service.ts";
+import { volumes } from "../volumes/service.ts";
+
+const load = (): Promise<typeof import("./turns.ts")> => import(import.meta.resolve("./turns.ts"));
+
+/** Lets the next holder of `lux9 lock` see what the last one changed in shared volumes (docs/design/finality.md#passing-files-on). */
+export const handover = declareService({
+  name: "handover",
+  needs: { agreed, log, volumes, mesh, folders },
+  start(_node, { agreed, log, volumes, mesh, folders }) {
+    const turns = new AtFirstUse(async () =>
+      new (await load()).Turns({
+        agreed: await agreed.load(),
+        mesh,
+        volumes,
+        folders,
+        onError: (path, thrown) => log.failure("lock", path, thrown),
+      })
+    );
+    agreed.setHandover({
+      isNeeded: () => (mesh.running?.kept.membership.volumes.size ?? 0) > 0,
+      begin: async (held, skips) => (await turns.get()).begin(held, skips),
+      finish: async (held) => (await turns.get()).finish(held),
+      writeNote: (held) => turns.value?.writeNote(held),
+    });
+    return { stop: async () => (await turns.settled())?.close() };
+  },
+});

@@ -1,0 +1,161 @@
+import { within } from "../../lib/async/pause.ts";
+import type { Held, Waited } from "../../mesh/consensus/agreed/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
+import { Arrival, Stalled } from "./arrival.ts";
+import { type Baseline, baselineOf, ownChanges } from "./own_changes.ts";
+import { type Host, meshOf } from "./host.ts";
+import { type Additions, nextNote, type Note, noteFound } from "./note.ts";
+import { noteChanges, notePath, readNote } from "./note_files.ts";
+
+/** A request is answered after this time, so that the command can say what it waits for. */
+const ANSWER_MS = 1000;
+const SHOWN_MAX = 10_000;
+
+/** The time for which a command of this node holds a lock. */
+interface Turn extends Held {
+  readonly fence: number;
+  readonly note: Note;
+  /** Aborts the wait for earlier changes, and the search for the command's own. */
+  readonly waiting: AbortController;
+  readonly ending: AbortController;
+  /** Undefined if the node has restarted since the command began. */
+  arrival?: Arrival;
+  arriving?: Promise<Waited>;
+  /** Set when the command may start. */
+  baseline?: Baseline;
+  finishing?: Promise<Waited>;
+  additions?: Additions;
+}
+
+/** The locks that are held on this node, from the wait for earlier changes to the note for the next holder. */
+export class Turns {
+  readonly #host: Host;
+  /** By holder. */
+  readonly #turns = new Map<string, Turn>();
+  /** For each lock, volume and author, the last record that the folders were seen to show. */
+  readonly #shown = new Map<string, number>();
+  readonly #unsubscribe: () => void;
+  #isClosed = false;
+
+  constructor(host: Host) {
+    this.#host = host;
+    this.#unsubscribe = host.agreed.progressed.subscribe(() => {
+      for (const turn of this.#turns.values()) if (this.#fenceOf(turn) === undefined) this.#end(turn);
+    });
+  }
+
+  async begin(held: Held, skips: boolean): Promise<Waited> {
+    const turn = this.#turnOf(held);
+    if (this.#shown.size > SHOWN_MAX) this.#shown.clear();
+    const arrival = turn.arrival ??= new Arrival(
+      this.#host,
+      held.name,
+      turn.note,
+      this.#shown,
+      turn.waiting.signal,
+    );
+    const answer = await within(ANSWER_MS, turn.arriving ??= this.#arrive(turn, arrival, skips));
+    if (answer?.state === "stalled") turn.arriving = undefined;
+    return answer ?? { state: "waiting", waitsFor: arrival.waitsFor };
+  }
+
+  async finish(held: Held): Promise<Waited> {
+    const turn = this.#turnOf(held);
+    turn.waiting.abort();
+    const answer = await within(ANSWER_MS, turn.finishing ??= this.#finish(turn));
+    return answer ?? { state: "waiting", waitsFor: "the command's changes to reach their volumes" };
+  }
+
+  writeNote({ holder }: Held): void {
+    const { agreed, onError } = this.#host;
+    const turn = this.#turns.get(holder);
+    if (turn?.additions === undefined) return;
+    const report = (thrown: unknown) => onError(`/agreed/${notePath(turn.name)}`, thrown);
+    try {
+      const { volumes } = meshOf(this.#host).kept.membership;
+      const note = nextNote(turn.note, turn.additions, (share) => volumes.has(share));
+      for (const change of noteChanges(agreed.provisional, turn.name, note, Date.now())) {
+        agreed.submit(change).then((refusal) => {
+          // Another node may have made the folder, or removed an old note, at the same time.
+          if (refusal && change.kind === "write") report(new NineError(refusal.code, refusal.reason));
+        });
+      }
+    } catch (thrown) {
+      // The lock must be released all the same.
+      report(thrown);
+    }
+    turn.additions = undefined;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#unsubscribe();
+    for (const turn of this.#turns.values()) this.#end(turn);
+  }
+
+  async #arrive(turn: Turn, arrival: Arrival, skips: boolean): Promise<Waited> {
+    try {
+      const warnings = skips ? [] : await arrival.run();
+      turn.baseline = await baselineOf(this.#host);
+      return { state: "done", warnings };
+    } catch (thrown) {
+      const waitsFor = thrown instanceof Stalled
+        ? thrown.message
+        : `${arrival.waitsFor}: ${reasonOf(thrown)}`;
+      return { state: "stalled", waitsFor };
+    }
+  }
+
+  async #finish(turn: Turn): Promise<Waited> {
+    const { fence, note, arrival, baseline } = turn;
+    const caughtUp = arrival?.hasCaughtUp ? this.#host.agreed.member : undefined;
+    if (arrival && !baseline) {
+      turn.additions = { fence, changes: [], unsent: [], sent: [], caughtUp };
+      return { state: "done", warnings: [] };
+    }
+    const { changes, unsent, sent, warnings } = await ownChanges(
+      this.#host,
+      note,
+      baseline,
+      turn.ending.signal,
+    );
+    turn.additions = {
+      fence,
+      changes: [...arrival?.late ?? [], ...changes],
+      unsent,
+      sent: [...arrival?.sent ?? [], ...sent],
+      caughtUp,
+    };
+    return { state: "done", warnings };
+  }
+
+  #turnOf({ name, holder }: Held): Turn {
+    const { agreed } = this.#host;
+    if (this.#isClosed) throw new NineError("ENOTCONN", "The node is stopping");
+    const fence = this.#fenceOf({ name, holder });
+    if (fence === undefined) {
+      throw new NineError("ESTALE", `The lease of ${name.replace("/", " ")} has run out`);
+    }
+    return this.#turns.getOrInsertComputed(holder, () => ({
+      name,
+      holder,
+      fence,
+      note: noteFound(readNote(agreed.ledger, name), agreed.endedFenceMax(name)),
+      waiting: new AbortController(),
+      ending: new AbortController(),
+    }));
+  }
+
+  /** Undefined unless this node holds the lock. */
+  #fenceOf({ name, holder }: Held): number | undefined {
+    const { ledger, member } = this.#host.agreed;
+    const lease = name.startsWith("lock/") ? ledger.get("leases", name) : undefined;
+    return lease?.holder === holder && lease.by === member ? lease.fence : undefined;
+  }
+
+  #end({ holder, waiting, ending }: Turn): void {
+    this.#turns.delete(holder);
+    waiting.abort();
+    ending.abort();
+  }
+}
