@@ -45,6 +45,8 @@ export {
   UPTIME_XATTR,
   type Whence,
 } from "./xattrs.ts";
+export { CHECKING_SUFFIX, FLOCK_OWNER, holderOf, isOfCheckingMount, newMark } from "./server/locks/holder.ts";
+export { GRACE_MS, type LockJournal, type LockRecord } from "./server/locks/lock_grace.ts";
 export { type Lock, LockTable, LockType, type OutsideLocks } from "./server/locks/lock_table.ts";
 export { NOBODY, NONUNAME, Principals } from "./principal.ts";
 export { canRead, canWrite, O, pathOfText, type Qid, Qt, S, type U64 } from "./qid.ts";

@@ -10,6 +10,7 @@ export { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "../name_byte
 export { NOBODY } from "../principal.ts";
 export { canWrite, O, pathOfText, Qt, S } from "../qid.ts";
 export { plainAttr, then } from "../server/file_server.ts";
+export { FLOCK_OWNER } from "../server/locks/holder.ts";
 export { LockTable, LockType } from "../server/locks/lock_table.ts";
 export { qidType } from "../server/modes.ts";
 export {

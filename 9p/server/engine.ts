@@ -5,6 +5,7 @@ import { Accounts } from "./accounts.ts";
 import { Budget } from "./budget.ts";
 import type { Fid, FidStream, OpenUse } from "./fid.ts";
 import { type FileServer, type MaybePromise, type RequestContext, then, type User } from "./file_server.ts";
+import { type GraceOptions, LockGrace } from "./locks/lock_grace.ts";
 import { LockQueue } from "./locks/lock_queue.ts";
 import type { Request } from "./request.ts";
 import { Turn } from "./turn.ts";
@@ -27,6 +28,8 @@ export interface EngineOptions {
   readonly fidsMax?: number;
   /** How long a request for a lock waits for others to give theirs back, before its client is told to ask again. */
   readonly lockWaitMs?: number;
+  /** Keeps the locks of mounts through a restart. Without it, a lock ends with its session. */
+  readonly grace?: GraceOptions | undefined;
   /** Where use is counted, and who decides when requests start. */
   readonly accounts?: Accounts;
   /** Opens the stream of BULK_XATTR on a directory. Without it, that is an ordinary attribute. */
@@ -72,6 +75,7 @@ export class Engine {
   /** The largest message before a Tversion has agreed on more. */
   readonly msizeFirst = 8192;
   readonly locks = new LockQueue();
+  readonly grace: LockGrace | undefined;
   readonly lockWaitMs: number;
   readonly budget: Budget;
   readonly accounts: Accounts;
@@ -100,6 +104,7 @@ export class Engine {
     this.#fidsMax = options.fidsMax ?? FIDS_MAX;
     this.openBulk = options.openBulk;
     this.#onError = options.onError ?? (() => {});
+    this.grace = this.locks.listener = options.grace && new LockGrace(this.locks, options.grace);
   }
 
   /** One connection's part of what all may hold for small messages, each way: `max` bytes where they are few. */
@@ -195,7 +200,10 @@ export class Engine {
   #closeOpen(fid: Fid, use: OpenUse, request: Request): MaybePromise<void> {
     this.unclaim(use.exclusive);
     if (canWrite(use.flags)) this.countWriter(use.file, -1);
+    if (!request.dropped) this.grace?.closed(use.file, fid);
+    const staysOpen = request.dropped && this.grace?.dropped(use.file, fid, request.session.silentMs);
     this.locks.releaseThrough(use.file, fid);
+    if (staysOpen) return;
     const remove = () => use.removeOnClose ? this.server.remove?.(fid.named, request) : undefined;
     let closed: MaybePromise<void> | undefined;
     try {

@@ -10,6 +10,7 @@ const NOBODY: User = { name: "none", groups: new Set(), standing: "none" };
 export interface RequestSession {
   readonly server: FileServer;
   attributeBytes: number;
+  readonly silentMs: number;
   send<K extends RName>(name: K, tag: number, body: Body<K>): void;
 }
 

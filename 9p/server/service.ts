@@ -85,11 +85,14 @@ export class Service {
    * clients that have asked for it get a farewell, so that they can send again what was not answered.
    */
   async stop({ hasSuccessor = false } = {}): Promise<void> {
+    const { grace } = this.engine;
+    if (grace) grace.isStopping = true;
     for (const { socket } of this.#sockets) socket.close();
     if (hasSuccessor) await this.#sayFarewell();
     await drained(this.connections);
     const closed = Promise.all([...this.connections].map((connection) => connection.stop()));
     await within(CLOSE_MS, closed);
+    grace?.stop();
     for (const { address } of this.#sockets) if (address.net === "unix") removeIfLeft(address.path);
     this.#sockets.length = 0;
   }

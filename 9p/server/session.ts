@@ -109,6 +109,8 @@ export class Session {
   writingBytes = 0;
   /** Requests that wait for a lock. */
   lockWaits = 0;
+  /** Since when the client is absent from its resumable stream, by `performance`. */
+  absentSinceMs: number | undefined;
   /** The newfid of the last walk, until it is bound. */
   unboundFid: number | undefined;
   /** See `Client.askForFarewell`. */
@@ -145,6 +147,11 @@ export class Session {
       ALLOW_STALE_SUFFIX + (this.ninePFuse?.hasMaxRead ? MAX_READ_SUFFIX : ""),
     );
     this.isPlan9 ??= isPlan9Kernel(this.msize, fid);
+  }
+
+  /** For how long the client has been absent. */
+  get silentMs(): number {
+    return this.absentSinceMs === undefined ? 0 : performance.now() - this.absentSinceMs;
   }
 
   get is9pfuse(): boolean {

@@ -8,24 +8,20 @@ import { homePath, USUAL_HOME } from "../base/home.ts";
 import { managedUnit, systemctl } from "../init/unit.ts";
 import { mountsOfSocket } from "../mount/mounts_of_socket.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
-import { note, print, shellWord, visible, warn } from "../base/output.ts";
+import { note, print, shellWord, visible } from "../base/output.ts";
 import { connectToAnyVersion } from "../base/connect.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const POLL_MS = 20;
 /** After this long, the command says which process it waits for. */
 const SILENT_MS = 30_000;
-const ANSWER_MS = 2000;
-const LOCKS_END =
-  "Programs hold file locks through this node, and lose them now. Another program can take such a lock while its holder goes on: " +
-  "restart the jobs that rely on one";
 
 export function define(command: Command): void {
   command
     .option("--home <dir>", `the node's data directory ${USUAL_HOME}`)
     .details(
       "\nIt returns when all data is on disk and the process has ended. If no node runs, it says so and succeeds.\n" +
-        "Mounts of the node stay, and it names them. It warns if programs hold file locks through the node.\n\n" +
+        "Mounts of the node stay, and it names them. Their file locks last until it is back.\n\n" +
         "Examples:\n  lux9 down\n  lux9 down && lux9 up --detach",
     )
     .action(down);
@@ -35,7 +31,6 @@ async function down(options: { home?: string }): Promise<void> {
   const home = homePath(options.home);
   // First: a 9pfuse tells its server only while it runs.
   const mounts = mountsOfSocket(socketOf(home));
-  if (await hasFileLocks(home)) warn(LOCKS_END);
   try {
     await stopNode(home);
   } finally {
@@ -52,18 +47,6 @@ async function down(options: { home?: string }): Promise<void> {
         }`,
       ),
     );
-  }
-}
-
-/** False too for a node that does not answer, which must be stopped all the same. */
-async function hasFileLocks(home: string): Promise<boolean> {
-  if (!existsSync(socketOf(home))) return false;
-  const signal = AbortSignal.timeout(ANSWER_MS);
-  try {
-    await using tree = await connectToAnyVersion({ home }, signal);
-    return JSON.parse(await tree.readText("/status.json", undefined, signal)).hasFileLocks === true;
-  } catch {
-    return false;
   }
 }
 

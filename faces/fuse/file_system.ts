@@ -40,6 +40,7 @@ const RETRYING_MAX = 4096;
 
 /** The state of one mount, and the steps that its operations share. */
 export class FileSystem {
+  readonly server: Server;
   readonly cache: KernelCache;
   readonly lengths: Lengths;
   readonly attributeNames: AttributeNames;
@@ -61,7 +62,7 @@ export class FileSystem {
   readonly #retrying = new Map<number, Dentry>();
 
   constructor(
-    readonly server: Server,
+    server: Server,
     readonly inodes: Inodes,
     readonly device: Device,
     { owners, isNode, root, isForOneUser = false }: {
@@ -78,6 +79,7 @@ export class FileSystem {
     this.lengths = new Lengths(device, () => !this.isBorrowed);
     this.cache = new KernelCache(server, inodes, device, this.lengths);
     this.locks = new Locks(server);
+    this.server = this.locks.lost.guard(server);
     this.attributeNames = new AttributeNames(server, this.cache);
   }
 

@@ -1,5 +1,7 @@
 import {
+  CHECKING_SUFFIX,
   type FileServer,
+  FLOCK_OWNER,
   type Lock,
   type LockRequest,
   LockTable,
@@ -10,6 +12,7 @@ import {
 import { Serial } from "../../lib/async/serial.ts";
 import { within } from "../../lib/async/pause.ts";
 import type { Inode } from "./inodes.ts";
+import { LostLocks } from "./lost_locks.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 import type { OpenFile } from "./open_file.ts";
@@ -50,7 +53,16 @@ export class Locks {
   readonly #turns = new WeakMap<Inode, Serial>();
   readonly #waiting = new Set<{ inode: Inode; lock: Held; wake: () => void }>();
 
-  constructor(readonly server: FileServer<object>) {}
+  readonly lost: LostLocks;
+
+  constructor(readonly server: FileServer<object>) {
+    this.lost = new LostLocks(
+      server,
+      (file) =>
+        (this.#table.on(file.inode.id) as Held[]).filter(({ through }) => through === file)
+          .map(({ pid, owner }) => ({ pid, isFlock: FLOCK_OWNER.test(owner.clientId) })),
+    );
+  }
 
   /** False where another owner's lock is in the way. */
   take(file: OpenFile, wanted: Wanted, { signal }: RequestContext): Promise<boolean> {
@@ -60,6 +72,7 @@ export class Locks {
       if (signal.aborted || this.#table.conflict(inode.id, lock)) return false;
       const type = isWalMembership(inode, wanted) ? await this.#joinWal(inode, wanted) : wanted.type;
       if (!await this.#send(lock.through, type, wanted)) return false;
+      if (inode.opens.includes(lock.through)) this.lost.confirmed(lock.through);
       if (signal.aborted || !inode.opens.includes(lock.through)) await this.#takeBack(lock.through, wanted);
       else this.#table.take(inode.id, lock);
       // It may have been a write lock until now.
@@ -111,6 +124,7 @@ export class Locks {
   /** The server ends the locks of a closed file by itself. */
   closed(file: OpenFile): void {
     this.#table.releaseThrough(file.inode.id, file);
+    this.lost.closed(file);
     this.#wake(file.inode);
   }
 
@@ -190,6 +204,6 @@ function requestOf(type: LockType, { owner, start, end }: Range): LockRequest {
     start,
     length: end === Infinity ? 0 : end - start,
     procId: 0,
-    clientId: owner,
+    clientId: owner + CHECKING_SUFFIX,
   };
 }

@@ -194,13 +194,6 @@ export class FuseSession implements Receiver {
         }, () => void this.#borrowers.announced())
       );
     }
-    // A file is opened and locked again when it is next used, which a lock file never is.
-    for (const inode of fs.inodes.all()) {
-      if (inode.opens.length === 0) continue;
-      for (const file of fs.locks.holders(inode)) {
-        fs.getattr(inode, file, UNINTERRUPTED).catch((thrown) => this.#options.log(reasonOf(thrown)));
-      }
-    }
   }
 
   /** Writes what programs have changed through mappings; all else is at the server already. */

@@ -39,7 +39,8 @@ export class FileServers {
     const claim = owner.name.startsWith("uid:") ? processClaim() : { uname: owner.name };
     const address = parseAddress(dial);
     const name = formatAddress(address);
-    return this.own(remote((signal) => dialImport(address, signal), { name, aname, ...claim, principals }));
+    const options = { name, aname, ...claim, principals, reclaimsLocks: true };
+    return this.own(remote((signal) => dialImport(address, signal), options));
   }
 
   /** The tree behind the connection, which is closed when nothing mounts the tree any more. */

@@ -1,7 +1,7 @@
-import { LockTable, LockType } from "../../9p/interface/mod.ts";
+import { FLOCK_OWNER, LockTable, LockType } from "../../9p/interface/mod.ts";
 import type { FileLocks, Lock, LockRequest } from "../../9p/mod.ts";
 import type { Handle } from "./handle.ts";
-import { allowedType, conflictingLock, FLOCK_OWNER, gapsIn, setFlock, setLock } from "./libc/locks.ts";
+import { allowedType, conflictingLock, gapsIn, setFlock, setLock } from "./libc/locks.ts";
 
 /** Each table has one file. */
 const FILE = 0;

@@ -1,10 +1,10 @@
-import { LockType, O } from "../../9p/interface/mod.ts";
+import { FLOCK_OWNER, LockType, O } from "../../9p/interface/mod.ts";
 import type { FileLocks, Lock, OutsideLocks, User } from "../../9p/mod.ts";
 import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../os/libc/mod.ts";
 import type { Dentry } from "./dentry.ts";
 import type { Handle } from "./handle.ts";
 import { kernelLocks } from "./kernel_locks.ts";
-import { allowedType, conflictingLock, FLOCK_OWNER, gapsIn, setFlock, setLock } from "./libc/locks.ts";
+import { allowedType, conflictingLock, gapsIn, setFlock, setLock } from "./libc/locks.ts";
 import type { HostTree } from "./tree.ts";
 
 /** SQLite's UNIX_SHM_DMS: each program holds a read lock on this byte of the `-shm` while it has the database open. */
@@ -65,8 +65,23 @@ class MachineLocks implements OutsideLocks {
   }
 
   conflict(lock: Lock): Lock | undefined {
-    const held = conflictingLock(this.#duplicate < 0 ? this.handle.fd : this.#rangeFd, lock);
-    return held && { ...held, owner: { session: this, procId: 0, clientId: "" }, through: this };
+    const fd = this.#duplicate < 0 ? this.handle.fd : this.#rangeFd;
+    const held = isFlock(lock) ? this.#conflictingFlock(fd, lock) : conflictingLock(fd, lock);
+    const clientId = isFlock(lock) ? "flock " : "";
+    return held && { ...held, owner: { session: this, procId: 0, clientId }, through: this };
+  }
+
+  /** flock(2) cannot be asked, so this takes the lock for a moment, through an open file of its own. */
+  #conflictingFlock(fd: number, { type }: Lock): Pick<Lock, "type" | "start" | "end"> | undefined {
+    const probe = this.tree.reopen(fd, this.handle.flags & O.ACCMODE | OPEN.NONBLOCK | OPEN.CLOEXEC);
+    if (probe < 0) throw failure(errno(), "Ask for the locks of a file");
+    try {
+      if (!setFlock(probe, "read")) return { ...WHOLE_FILE, type: LockType.WRITE };
+      if (type === LockType.READ || setFlock(probe, "write")) return undefined;
+      return { ...WHOLE_FILE, type: LockType.READ };
+    } finally {
+      c.close(probe);
+    }
   }
 
   get #rangeFd(): number {

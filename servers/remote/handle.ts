@@ -1,10 +1,14 @@
 import {
   canWrite,
+  ConnectionLost,
   type Entry,
+  Errno,
+  errnoOf,
   type LockRequest,
   NineError,
   O,
   readPage,
+  RECALLED,
   type RemoteEntry,
   type RemoteFile,
   type U64,
@@ -26,6 +30,12 @@ export interface Handle {
   file: RemoteFile;
   /** The locks that it holds. */
   locks: readonly LockRequest[];
+  /** A lock that was asked for without an answer, which the server may have granted. */
+  unansweredLock?: LockRequest | undefined;
+  /** Whether its locks have been handed to `HeldLocks.releaseLater`. */
+  isReleased?: boolean;
+  /** While its locks are not taken again: whether their mount has been told so, and whether it has reacted. */
+  doubt?: "reported" | "known" | undefined;
   /** The first write that no fsync has followed: its era, and when it was answered, by `Date` and by `performance`. */
   unsynced?: { readonly era: number; readonly wallMs: number; readonly monotonicMs: number } | undefined;
   /** The connection on which the current listing began. */
@@ -45,6 +55,11 @@ export interface Handle {
 /** Whether writes go to the end, and the dialect has no word for it. */
 export function appendsHere({ flags, life }: Handle): boolean {
   return (flags & O.APPEND) !== 0 && life.client.dialect !== "9P2000.L";
+}
+
+/** Whether the error is transient, so that a later attempt may reopen the file. */
+export function isTransient(thrown: unknown): boolean {
+  return thrown instanceof ConnectionLost || thrown === RECALLED || errnoOf(thrown) === Errno.ENOTCONN;
 }
 
 /** The file, and the others on which an owner of its locks has lost locks too, and which are still to be reopened. */

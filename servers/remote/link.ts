@@ -30,6 +30,8 @@ export interface LinkConnection {
   readonly root: RemoteFile;
   /** Equal to the previous connection's if the server stayed reachable in between. */
   readonly era: number;
+  /** In ms since 1970. */
+  endedAtMs?: number;
 }
 
 /** Connects to the other side; throws why it cannot. A client has its dialect already, and then belongs to the link. */
@@ -68,6 +70,8 @@ export interface LinkOptions extends ClientOptions, AttachOptions {
   readonly keepsWrites?: boolean;
   /** The server is a Lux9 node. Requests then wait for its successor when it is updated, and none of them fails. */
   readonly asksForFarewell?: boolean;
+  /** The server may be a Lux9 node. It is asked to keep our locks through a restart, until we have taken them again. */
+  readonly reclaimsLocks?: boolean;
   /** The link may be slow, and its server takes reads and writes of any size: see `BulkPacer`. */
   readonly pacesBulk?: boolean;
   /** No file is a stream or control file, although qids have version 0, as diod's do. */
@@ -111,6 +115,8 @@ export class Link implements AsyncDisposable {
   /** The roots of the users that `claimOf` names, by uname, the least recently used first. */
   readonly #roots = new WeakMap<LinkConnection, Map<string, Promise<RemoteFile>>>();
   readonly #closing = new AbortController();
+  /** Like the option, for the link's open files. */
+  onConnected = () => {};
   /** Keeps a link with `onDemand` from resting. */
   hasOpenFiles = () => false;
   /** Keeps a connection with `onDemand` open for the sake of its cache. A lost one is not made again for that. */
@@ -165,6 +171,10 @@ export class Link implements AsyncDisposable {
 
   get openFilesWaitMs(): number | undefined {
     return this.#options.openFilesWaitMs;
+  }
+
+  get reclaimsLocks(): boolean {
+    return this.#options.reclaimsLocks === true;
   }
 
   get pacesBulk(): boolean {
@@ -439,12 +449,14 @@ export class Link implements AsyncDisposable {
     this.#next.resolve(connection);
     this.#next = Promise.withResolvers();
     connection.client.ended.then((end) => {
+      connection.endedAtMs = Date.now();
       pulse?.stop();
       this.#setAbsent(connection, false);
       if (this.#connection === connection && !this.#away && !this.#closing.signal.aborted) {
         this.#lose(end.message, pulse?.askedAtMs);
       }
     });
+    this.onConnected();
     this.#options.onConnected?.();
     return connection;
   }

@@ -3,8 +3,8 @@ import type { Handle } from "./handle.ts";
 import type { Dentry } from "./dentry.ts";
 
 /**
- * Remembers the length and modification time of locked files. Locks end with their connection, so another program can take one,
- * change the file and release it before this node is back. The first holder must not go on as if it had kept its lock.
+ * Remembers the length and modification time of locked files. While a server is down, a program of its machine can take a lock,
+ * change the file and release the lock. The first holder must not go on as if it had kept it.
  */
 export class LockedFiles {
   /** Undefined where this node's own last change has an unknown outcome. */
@@ -13,6 +13,7 @@ export class LockedFiles {
   constructor(
     readonly handles: ReadonlySet<Handle>,
     readonly name: string,
+    /** Whether to remember a file. Any other has the clock of this machine, so its own time tells, at no cost for a write. */
     readonly covers: (dentry: Dentry) => boolean = () => true,
   ) {}
 
@@ -31,19 +32,34 @@ export class LockedFiles {
   }
 
   /** Throws if the file, which was opened and locked again, may not be as its holder left it. */
-  async check({ place, locks }: Handle, file: RemoteFile): Promise<void> {
+  async check({ place, locks, life }: Handle, file: RemoteFile): Promise<void> {
+    if (locks.length === 0) return;
+    if (!this.covers(place)) {
+      if (wasChangedAfter(await file.getattr(), life.endedAtMs ?? Infinity)) throw this.#changed("has");
+      return;
+    }
     const noted = this.#stamps.get(place);
-    if (!noted || locks.length === 0) return;
+    if (!noted) return;
     const stamp = await noted;
-    if (stamp === stampOf(await file.getattr())) return;
-    const verb = stamp === undefined ? "may have" : "has";
-    throw new NineError(
+    if (stamp !== stampOf(await file.getattr())) {
+      throw this.#changed(stamp === undefined ? "may have" : "has");
+    }
+  }
+
+  #changed(verb: string): NineError {
+    return new NineError(
       "EIO",
       `The connection to ${this.name} was lost, and somebody else ${verb} changed the locked file meanwhile: open it again`,
     );
   }
 }
 
+/** An empty file has nothing to lose, and each waiter's `exec 9>lock` gives it a new time. */
 function stampOf({ size, mtimeSec, mtimeNsec }: Attr): string {
-  return `${size} ${mtimeSec}.${mtimeNsec}`;
+  return size === 0 ? "empty" : `${size} ${mtimeSec}.${mtimeNsec}`;
+}
+
+function wasChangedAfter({ size, mtimeSec, mtimeNsec }: Attr, ms: number): boolean {
+  const changedMs = mtimeSec * 1000 + Math.floor(mtimeNsec / 1e6);
+  return size > 0 && changedMs > ms && changedMs <= Date.now();
 }

@@ -1,15 +1,13 @@
 import {
   type CachingContext,
   canWrite,
-  ConnectionLost,
   type Entry,
   Errno,
   errnoOf,
   FAREWELL,
-  type FileLocks,
   type ForwardingContext,
+  GRACE_MS,
   isLost,
-  type LockRequest,
   NineError,
   O,
   OTHERS_CHANGE_XATTR,
@@ -23,11 +21,12 @@ import {
   type Unanswered,
   untilAnswered,
   UPTIME_XATTR,
-  withLock,
 } from "../../9p/mod.ts";
 import { BulkPacer, PIECE_BYTES } from "./bulk_pacer.ts";
 import { Drafts } from "./drafts.ts";
-import { appendsHere, type Handle, listFrom, lockedTogether, locksBeside } from "./handle.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { HeldLocks } from "./held_locks.ts";
+import { appendsHere, type Handle, isTransient, listFrom, lockedTogether, locksBeside } from "./handle.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { withCopy } from "../../lib/pages/spare_page.ts";
 import type { Link, LinkConnection } from "./link.ts";
@@ -36,8 +35,8 @@ import type { LockedFiles } from "./locked_files.ts";
 import { discardDraft, keepLateRead, readAfterLate } from "../../9p/outcomes/mod.ts";
 import { append } from "./refused_appends.ts";
 
-/** How long to wait for a lock that the previous connection may still hold. */
-const LOCK_WAIT_MS = 1000;
+/** How often a node is asked again for a file of another node that is away. */
+const RETRY_MS = 500;
 
 /** Open files, which are reopened on the next connection when theirs has died. */
 export class OpenFiles {
@@ -47,12 +46,18 @@ export class OpenFiles {
   readonly #saving = new Set<Handle>();
   readonly #pacer = new BulkPacer();
   readonly #drafts: Drafts;
+  readonly locks: HeldLocks;
   /** Set for the tree of another node, whose own programs can use a file long before this node has reconnected. */
   locked: LockedFiles | undefined;
 
   constructor(readonly requester: Requester) {
     this.link = requester.link;
     this.#drafts = new Drafts(requester);
+    this.locks = new HeldLocks(requester, {
+      use: (handle, signal, action) => this.use(handle, signal, action),
+      reopen: (handle) => this.#reopened(handle, undefined),
+      onTaken: ({ place, file }) => this.locked?.note(place, file),
+    });
     this.link.waitingFids = (connection) =>
       new Set(
         [...this.handles, ...this.#saving].filter((one) => one.life === connection && !one.file.isDirectory)
@@ -77,6 +82,7 @@ export class OpenFiles {
     handle.failure = CLOSED;
     // A failed reopening leaves no fid to release.
     handle.reopening?.then(() => handle.file.letGo(), () => {});
+    this.locks.closing(handle);
     try {
       // The server closed the file when the connection ended.
       if (!life.client.end) {
@@ -87,9 +93,11 @@ export class OpenFiles {
         await file.close(signal);
       }
     } catch (thrown) {
+      this.locks.releaseLater(handle);
       throw this.link.explain(life, thrown);
     } finally {
       this.#saving.delete(handle);
+      if (life.client.end) this.locks.releaseLater(handle);
     }
     if (life.client.end) await this.#drafts.checkNotLost(handle);
   }
@@ -148,18 +156,21 @@ export class OpenFiles {
     handle: Handle,
     offset: number,
     data: Uint8Array,
-    { signal, keepsData }: CachingContext,
+    call: CachingContext,
   ): Promise<number> {
-    if (keepsData) return this.#write(handle, offset, data, signal);
+    if (call.keepsData) return this.#write(handle, offset, data, call);
     // To be sent again if the answer is lost, and the bytes die with this call.
-    return withCopy(data, (copy) => this.#write(handle, offset, copy, signal));
+    return withCopy(data, (copy) => this.#write(handle, offset, copy, call));
   }
 
-  #write(handle: Handle, offset: number, bytes: Uint8Array, signal: AbortSignal): Promise<number> {
+  #write(handle: Handle, offset: number, bytes: Uint8Array, call: CachingContext): Promise<number> {
+    const { signal } = call;
     const appends = (handle.flags & O.APPEND) !== 0 || (handle.file.qid.type & Qt.APPEND) !== 0;
     const request = appends ? ONCE : inPlace(handle);
     const written = this.use(handle, signal, async (file) => {
       const { life } = handle;
+      const admitted = this.locks.admit(call);
+      if (admitted) await admitted;
       handle.isUsed = true;
       const at = appendsHere(handle) ? (await file.getattr(signal)).size : offset;
       const writing = !appends && this.#isBulk(handle, bytes.length)
@@ -244,35 +255,6 @@ export class OpenFiles {
     });
   }
 
-  locks(handle: Handle): FileLocks {
-    return {
-      lock: async (lock, { signal }) => {
-        try {
-          const isTaken = await this.use(handle, signal, (file) => file.lock(lock, signal));
-          if (isTaken) handle.locks = withLock(handle.locks, lock);
-          if (isTaken && lock.type !== "unlock") this.locked?.note(handle.place, handle.file);
-          return isTaken;
-        } catch (thrown) {
-          // The lock is gone. After a failed unlock, SQLite would believe that it still has it, and go on with its cache.
-          if (lock.type === "unlock" && thrown === handle.failure) return true;
-          throw thrown;
-        } finally {
-          // The caller never learned that it got the lock.
-          if (signal.aborted && lock.type !== "unlock") {
-            handle.file.lock({ ...lock, type: "unlock" }).catch(() => {});
-          }
-        }
-      },
-      getlock: (lock, { signal }) => this.use(handle, signal, (file) => file.getlock(lock, signal)),
-    };
-  }
-
-  /** Takes the locks of a lost connection again, without waiting for the next use of their files. That use reports a failure. */
-  retakeLocks(): void {
-    const lost = this.handles.values().filter(({ locks, life }) => locks.length > 0 && life.client.end);
-    Promise.allSettled(lost.map((handle) => this.#reopened(handle, undefined)));
-  }
-
   /** Does something with the open file, again if its answer is lost, unless `request` says otherwise. */
   async use<T>(
     handle: Handle,
@@ -297,16 +279,25 @@ export class OpenFiles {
 
   /** Reopens the file. An unreachable server gives EIO, which callers of read(2) expect. */
   async #back(handle: Handle, signal: AbortSignal | undefined): Promise<void> {
-    try {
-      await this.#reopened(handle, signal);
-    } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.ENOTCONN) throw thrown;
-      throw new NineError("EIO", (thrown as Error).message);
+    while (true) {
+      try {
+        return await this.#reopened(handle, signal);
+      } catch (thrown) {
+        if (errnoOf(thrown) !== Errno.ENOTCONN) throw thrown;
+        // A node that has restarted needs some time to meet the node that has the file.
+        const isEarly = this.link.isConnected && Date.now() - this.link.sinceMs < GRACE_MS;
+        const waits = isEarly && this.link.reclaimsLocks && !handle.file.isDirectory;
+        if (!waits) throw new NineError("EIO", (thrown as Error).message);
+      }
+      await pause(RETRY_MS, signal);
+      signal?.throwIfAborted();
     }
   }
 
   async #reopened(handle: Handle, signal: AbortSignal | undefined): Promise<void> {
     if (handle.failure !== undefined) throw handle.failure;
+    // Another request may have reopened it while this one waited.
+    if (!handle.life.client.end) return;
     if (!handle.reopening) {
       const group = lockedTogether(handle, this.handles);
       const reopening = this.#reopenAll(group).finally(() => {
@@ -325,10 +316,15 @@ export class OpenFiles {
     const results = await Promise.allSettled(group.map((handle) => this.#openAgain(handle)));
     const opened = results.flatMap((result) => result.status === "fulfilled" ? [result.value] : []);
     const errors = results.flatMap((result) => result.status === "rejected" ? [result.reason] : []);
-    if (errors.length === 0) return group.forEach((handle, i) => Object.assign(handle, opened[i]));
+    if (errors.length === 0) {
+      return group.forEach((handle, i) => Object.assign(handle, opened[i], { doubt: undefined }));
+    }
     for (const { file } of opened) file.letGo();
     const failure = errors.find((thrown) => !isTransient(thrown));
-    for (const handle of group) handle.failure ??= failure;
+    for (const handle of group) {
+      handle.failure ??= failure;
+      if (failure !== undefined) this.locks.releaseLater(handle);
+    }
     throw failure ?? errors[0];
   }
 
@@ -349,9 +345,10 @@ export class OpenFiles {
       const file = await from.clone();
       try {
         await file.open(flags);
-        for (const lock of locks) await this.#relock(file, lock);
+        const wasKept = await this.locks.retake(file, locks);
         await this.#checkContents(handle, file);
-        await this.locked?.check(handle, file);
+        if (wasKept) this.locked?.note(handle.place, file);
+        else await this.locked?.check(handle, file);
       } catch (thrown) {
         file.letGo();
         throw thrown;
@@ -374,19 +371,6 @@ export class OpenFiles {
     throw new NineError(
       "EIO",
       `The connection to ${this.link.name} was lost, and another node has changed the file meanwhile: open it again`,
-    );
-  }
-
-  async #relock(file: RemoteFile, lock: LockRequest): Promise<void> {
-    const waits = lock.type !== "unlock";
-    const isTaken = await file.lock({ ...lock, waits }, AbortSignal.timeout(LOCK_WAIT_MS)).catch((thrown) => {
-      if (file.client.end) throw thrown;
-      return false;
-    });
-    if (isTaken) return;
-    throw new NineError(
-      "EIO",
-      `The connection to ${this.link.name} was lost, and somebody else has locked the file meanwhile: open it again`,
     );
   }
 }
@@ -432,9 +416,4 @@ async function textAttribute(
   } catch (thrown) {
     if (file.client.end || signal?.aborted || thrown === RECALLED) throw thrown;
   }
-}
-
-/** Whether the error is transient, so that a later connection may reopen the file. */
-function isTransient(thrown: unknown): boolean {
-  return thrown instanceof ConnectionLost || thrown === RECALLED || errnoOf(thrown) === Errno.ENOTCONN;
 }

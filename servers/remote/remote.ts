@@ -59,8 +59,8 @@ export interface RemoteOptions extends LinkOptions {
    * the other side came, or was last there. Default: the root of the other side, by a connection that is made at the first attach.
    */
   readonly ownRoot?: { readonly uid: Principal; readonly gid: Principal };
-  /** The other side is a node. When it restarts, the locks that it held for us on other nodes, below `/n`, are free. */
-  readonly showsOtherNodes?: boolean;
+  /** The other side is a node, so that `LockedFiles` applies. "local": it has this machine's clock, except below `/n`. */
+  readonly node?: "local" | "distant" | undefined;
 }
 
 /** The open files behind a remote's server, for `Handover`. */
@@ -85,14 +85,15 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   let known: Dentries | undefined;
   const requester = new Requester(link, () => known!);
   const files = new OpenFiles(requester);
-  if (options.showsOtherNodes) {
-    files.locked = new LockedFiles(files.handles, link.name, (dentry) => dentry.path()?.[0] === "n");
+  if (options.node) {
+    const hasOtherClock = (dentry: Dentry) => options.node === "distant" || dentry.path()?.[0] === "n";
+    files.locked = new LockedFiles(files.handles, link.name, hasOtherClock);
   }
   const appending = new AppendingHandles(
     files,
     async ({ place }, flags, call): Promise<Handle> => await server.open!(place, flags, call),
   );
-  link.hasOpenFiles = () => files.handles.size > 0;
+  link.hasOpenFiles = () => files.handles.size > 0 || files.locks.hasUnreleased;
   /** The root's last known attributes. */
   let rootAttr: Attr | undefined;
   /** Whether the server reports file identities; undefined until it was asked. */
@@ -219,10 +220,12 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
 
     getattr,
     setattr: (dentry, change, handle, call) =>
-      through(dentry, handle, call, (file) => {
+      through(dentry, handle, call, async (file) => {
+        const admitted = files.locks.admit(call);
+        if (admitted) await admitted;
         if (handle && change.size !== undefined) files.resized(handle);
         const setting = file.setattr(change, call.signal);
-        return files.locked?.changing(dentry, file, setting) ?? setting;
+        return await (files.locked?.changing(dentry, file, setting) ?? setting);
       }),
 
     async open(dentry, flags, call: CachingContext) {
@@ -242,10 +245,10 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       const opened = await requester.by(
         dentry,
         call,
-        async ({ life, file }) => ({
-          life,
-          file: await cloneFor(file, open, reportsIdentities === true, signal),
-        }),
+        async ({ life, file }) => {
+          if (flags & O.TRUNC) await files.locks.admit(call);
+          return { life, file: await cloneFor(file, open, reportsIdentities === true, signal) };
+        },
         waitMs,
       );
       return files.opened({ ...opened, place: dentry, flags, user: call.user });
@@ -282,7 +285,8 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       return files.list(handle, cookie, max, signal);
     },
     // Its own clients lock the file there too.
-    locks: (_dentry, handle) => handle.life.client.dialect === "9P2000.L" ? files.locks(handle) : undefined,
+    locks: (_dentry, handle) =>
+      handle.life.client.dialect === "9P2000.L" ? files.locks.of(handle) : undefined,
     fsync: (dentry, handle, dataOnly, call) =>
       handle
         ? appending.both(handle, (one) => files.fsync(one, dataOnly, call.signal))

@@ -26,6 +26,9 @@ export const nowhere = (): Promise<Found> => Promise.resolve({});
 
 /** Requests about dentries, which are sent again where the connection dies before the answer. */
 export class Requester {
+  /** Runs before each attempt to change names, and may refuse it. */
+  admit = (_call: RequestContext): Promise<void> | undefined => undefined;
+
   constructor(readonly link: Link, readonly dentries: () => Dentries) {}
 
   /** Does something with a fid of the dentry, which is kept meanwhile. Throws `ConnectionLost`. */
@@ -88,7 +91,7 @@ export class Requester {
     send: () => Promise<T>,
   ): Promise<T | undefined> {
     return await untilAnswered(request, {
-      send,
+      send: () => this.admit(call)?.then(send) ?? send(),
       look: async (wanted) => {
         const found: { -readonly [which in keyof Found]: Found[which] } = {};
         for (const which of wanted) found[which] = await this.#fileAt(names[which]!, call);

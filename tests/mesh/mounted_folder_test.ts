@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { add, Connection, CREATE, sql } from "../folders/sqlite_user.ts";
 import { which } from "../interop/command.ts";
+import { isFree, LockJob } from "../interop/fuse/lock_job.ts";
 import { rigMissing, startLux9 } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { until } from "../support/slowness.ts";
-import { Lab } from "./lab.ts";
+import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 
 const WAIT_MS = 30_000;
@@ -42,16 +43,6 @@ interopTest(
     const written = stack.use(await Deno.create(`${top}/patient/written`));
     await written.write(new Uint8Array(1));
 
-    // `lux9 down` warns by this field, on the node that mounts as on the one that serves.
-    const haveLocks = () =>
-      Promise.all(
-        lab.nodes.map(async (node) => JSON.parse(await node.run("cat", "/status.json")).hasFileLocks),
-      );
-    await written.lock(true);
-    assert.deepEqual(await haveLocks(), [true, true]);
-    await written.unlock();
-    assert.deepEqual(await haveLocks(), [undefined, undefined]);
-
     await alpha.stop();
     await until("alpha is offline", async () => !await isReadable(), WAIT_MS);
     const waiting = Promise.allSettled([
@@ -71,46 +62,80 @@ interopTest(
     // Only the node has restarted, and not its machine, so the write cannot be lost.
     await written.sync();
 
-    // A restart of the mount's own node frees its locks on alpha too.
-    const kept = stack.use(await Deno.create(`${top}/patient/kept`));
-    const lost = stack.use(await Deno.create(`${top}/patient/lost`));
-    for (const file of [kept, lost]) {
-      await file.lock(true);
-      await file.write(new Uint8Array(1));
-      await file.sync();
-    }
-    await beta.stop();
-    {
-      using rival = await Deno.open(`${top}/served/lost`, { append: true });
-      await rival.lock(true);
-      await rival.write(new Uint8Array(2));
-    }
-    await beta.start();
-    await until("beta reads the folder again", isReadable, WAIT_MS);
-    await kept.write(new Uint8Array(1));
-    await assert.rejects(lost.write(new Uint8Array(1)), /os error 5/);
+    const restart = async (node: LabNode, signal: Deno.Signal, meanwhile: () => Promise<unknown>) => {
+      await node.stop(signal);
+      await meanwhile();
+      await node.start();
+    };
 
-    for (const node of [alpha, beta]) {
-      await t.step({
-        name: `commits on the disk during a restart of ${node.name} outlast the mount's program`,
-        ignore: !which("sqlite3"),
-        async fn() {
-          const onDisk = `${top}/served/${node.name}.db`;
-          await sql(onDisk, `pragma journal_mode=wal; ${CREATE}`);
-          await using far = new Connection(`${top}/patient/${node.name}.db`);
-          await far.run(add(1));
-          await node.stop();
-          await using near = new Connection(onDisk);
-          await near.run(add(2));
-          await node.start();
-          await until("beta reads the folder again", isReadable, WAIT_MS);
-          // The query fails. If `far` kept its lock on the database, it would be the last user, and remove the log.
-          await far.run(".bail off\nselect count(*) from t;");
-          await near.quit();
-          await far.quit();
-          assert.equal((await sql(onDisk, "select count(*) from t")).trim(), "3");
-        },
+    for (const signal of ["SIGTERM", "SIGKILL"] as const) {
+      await t.step(`a lock holds on the disk while the mounting node is down after ${signal}`, async () => {
+        await using job = await LockJob.start(`${top}/patient/job.lock`);
+        await using ended = await LockJob.start(`${top}/patient/ended.lock`);
+        await restart(beta, signal, async () => {
+          await until("alpha misses beta", async () => await alpha.wayTo("beta") !== "direct", WAIT_MS);
+          assert.equal(await isFree(`${top}/served/job.lock`), false);
+          await ended[Symbol.asyncDispose]();
+        });
+        assert.ok(await job.succeeds(`echo text >${top}/patient/result`));
+        await until("the ended job's lock is free", () => isFree(`${top}/served/ended.lock`), WAIT_MS);
+        assert.equal(await isFree(`${top}/served/job.lock`), false);
       });
     }
+
+    await t.step(
+      "a holder goes on after the serving node was killed, unless a local program has its lock",
+      async () => {
+        await using kept = await LockJob.start(`${top}/patient/kept.lock`);
+        await using lost = await LockJob.start(`${top}/tree/n/alpha/project/lost.lock`);
+        // A waiter's `exec 9>lock`.
+        await Deno.writeTextFile(`${top}/served/kept.lock`, "");
+        await using rivals = new AsyncDisposableStack();
+        await restart(
+          alpha,
+          "SIGKILL",
+          async () => rivals.use(await LockJob.start(`${top}/served/lost.lock`)),
+        );
+        assert.ok(await kept.succeeds(`echo text >${top}/patient/result`));
+        assert.equal(await isFree(`${top}/served/kept.lock`), false);
+        for (const folder of ["n/alpha/project", "data"]) {
+          assert.equal(await lost.succeeds(`echo text >${top}/tree/${folder}/late`), false, folder);
+          await Deno.writeTextFile(`${top}/tree/${folder}/unrelated`, "text");
+        }
+      },
+    );
+
+    await t.step({
+      name: "commits on the disk during a restart of the serving node outlast the mount's program",
+      ignore: !which("sqlite3"),
+      async fn() {
+        const onDisk = `${top}/served/db`;
+        await sql(onDisk, `pragma journal_mode=wal; ${CREATE}`);
+        await using far = new Connection(`${top}/patient/db`);
+        await far.run(add(1));
+        await using near = new Connection(onDisk);
+        await restart(alpha, "SIGTERM", () => near.run(add(2)));
+        await until("beta reads the folder again", isReadable, WAIT_MS);
+        // The query fails. If `far` kept its lock on the database, it would be the last user, and remove the log.
+        await far.run(".bail off\nselect count(*) from t;");
+        await near.quit();
+        await far.quit();
+        assert.equal((await sql(onDisk, "select count(*) from t")).trim(), "3");
+      },
+    });
+
+    await t.step({
+      name: "a transaction goes on after the mounting node was killed",
+      ignore: !which("sqlite3"),
+      async fn() {
+        const onDisk = `${top}/served/plain.db`;
+        await sql(onDisk, CREATE);
+        await using far = new Connection(`${top}/patient/plain.db`);
+        await far.run(`begin; ${add(1)}`);
+        await restart(beta, "SIGKILL", () => assert.rejects(sql(onDisk, add(2)), /locked/));
+        await far.run("commit;");
+        assert.equal((await sql(onDisk, "select count(*) from t")).trim(), "1");
+      },
+    });
   },
 );

@@ -3,10 +3,11 @@ import type { U64 } from "../../qid.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { Message } from "../../wire/messages.ts";
 import type { Fid } from "../fid.ts";
-import type { FileLocks, LockRequest, MaybePromise } from "../file_server.ts";
+import type { FileLocks, LockRequest, MaybePromise, User } from "../file_server.ts";
 import type { Handlers, Session } from "../session.ts";
-import { type Lock, LockType, type OutsideLocks } from "../locks/lock_table.ts";
-import type { Request } from "../request.ts";
+import { holderOf, lastingOwner } from "../locks/holder.ts";
+import { type Lock, type LockRange, LockType, type OutsideLocks } from "../locks/lock_table.ts";
+import { pathOf, type Request } from "../request.ts";
 
 /** P9_LOCK_* of Rlock. */
 const LockStatus = { SUCCESS: 0, BLOCKED: 1 };
@@ -23,6 +24,8 @@ type LockMessage = Message<"Tlock"> | Message<"Tgetlock">;
 /** The part of a client id that `requestOf` has added. */
 const SESSION_PREFIX = /^\d+:/;
 
+const paths = new WeakMap<Fid, string>();
+
 export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
   Tlock(session, message, request) {
     const fid = session.fid(message.fid, request).asFile();
@@ -36,13 +39,17 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
     const { file, handle } = fid.use;
     const elsewhere = session.server.locks?.(fid.node, handle, () => locks.isLocked(file));
     if (elsewhere && !elsewhere.outside) {
-      return session.during(fid, request, lockElsewhere(session, fid, elsewhere, message, waits, request));
+      const asked = type === LockType.UNLOCK
+        ? unlockElsewhere(session, file, elsewhere, message, request)
+        : lockElsewhere(session, fid, elsewhere, message, waits, request);
+      return session.during(fid, request, asked);
     }
     if (type === LockType.UNLOCK) {
-      locks.release(file, lockRange(session, message));
+      locks.release(file, lockRange(session, message, fid.user));
       return request.reply("Rlock", { status: LockStatus.SUCCESS });
     }
     const lock = lockOf(session, message, type, fid, elsewhere?.outside);
+    session.engine.grace?.checkNotBroken(file, lock);
     if (waits) return session.during(fid, request, waitForLock(session, file, lock, request));
     const status = locks.take(file, lock) ? LockStatus.SUCCESS : LockStatus.BLOCKED;
     request.reply("Rlock", { status });
@@ -53,7 +60,7 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
     const type = typeOf(message);
     const elsewhere = fid.use.kind === "open" ? session.server.locks?.(fid.node, fid.use.handle) : undefined;
     if (!elsewhere || elsewhere.outside) {
-      return replyConflict(conflictOf(session, message, type, fid, elsewhere?.outside), message, request);
+      return replyConflict(conflictOf(session, message, type, fid, elsewhere), message, request);
     }
     const asked = elsewhere.getlock(requestOf(session, message), request);
     return session.during(
@@ -61,8 +68,9 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
       request,
       asked.then((held) =>
         replyConflict(
-          held &&
-            { ...held, type: NAMES.indexOf(held.type), clientId: held.clientId.replace(SESSION_PREFIX, "") },
+          held
+            ? { ...held, type: NAMES.indexOf(held.type), clientId: held.clientId.replace(SESSION_PREFIX, "") }
+            : conflictOf(session, message, type, fid, elsewhere),
           message,
           request,
         )
@@ -119,14 +127,20 @@ async function lockElsewhere(
   waits: boolean,
   request: Request,
 ): Promise<void> {
+  const { engine } = session;
+  const file = fileOf(session, fid);
+  const type = message.type as Lock["type"];
+  const path = engine.grace && paths.getOrInsertComputed(fid, () => pathOf(session.server, fid.node, []));
+  const lock = { ...lockOf(session, message, type, fid, undefined), path };
+  engine.grace?.checkNotBroken(file, lock);
   const mayWait = waits && session.lockWaits < WAITING_MAX;
   if (mayWait) {
     session.lockWaits++;
     request.onDone(() => session.lockWaits--);
   }
   const wanted = { ...requestOf(session, message), waits: mayWait };
-  const until = performance.now() + session.engine.lockWaitMs;
-  while (!await locks.lock(wanted, request)) {
+  const until = performance.now() + engine.lockWaitMs;
+  while (engine.locks.reserved(file, lock) || !await locks.lock(wanted, request)) {
     if (!mayWait || performance.now() >= until) {
       return request.reply("Rlock", { status: LockStatus.BLOCKED });
     }
@@ -134,8 +148,20 @@ async function lockElsewhere(
     // Flushed, or its fid or its session has gone.
     if (request.dropped) return;
   }
-  if (!request.dropped) session.engine.locks.noteElsewhere(fid, wanted);
+  if (!request.dropped) engine.locks.takenElsewhere(file, lock);
   request.reply("Rlock", { status: LockStatus.SUCCESS });
+}
+
+async function unlockElsewhere(
+  session: Session,
+  file: U64,
+  locks: FileLocks,
+  message: Message<"Tlock">,
+  request: Request,
+): Promise<void> {
+  const isDone = await locks.lock({ ...requestOf(session, message), waits: false }, request);
+  if (isDone) session.engine.locks.release(file, lockRange(session, message, request.user));
+  request.reply("Rlock", { status: isDone ? LockStatus.SUCCESS : LockStatus.BLOCKED });
 }
 
 /** The other server sees all our clients as one, so the session goes into the client id. */
@@ -148,11 +174,14 @@ function conflictOf(
   message: LockMessage,
   wanted: LockType,
   fid: Fid,
-  outside: OutsideLocks | undefined,
+  elsewhere: FileLocks | undefined,
 ): Conflict | undefined {
   const { locks } = session.engine;
-  const file = fid.use.kind === "open" ? fid.use.file : session.server.qid(fid.node).path;
-  const conflict = (type: Lock["type"]) => locks.conflict(file, lockOf(session, message, type, fid, outside));
+  const file = fileOf(session, fid);
+  const conflict = (type: Lock["type"]) => {
+    const lock = lockOf(session, message, type, fid, elsewhere?.outside);
+    return elsewhere && !elsewhere.outside ? locks.reserved(file, lock) : locks.conflict(file, lock);
+  };
   const held = wanted !== LockType.UNLOCK
     ? conflict(wanted)
     // Linux has forgotten by now which lock its process asked about. One for writing is in the way of both.
@@ -169,9 +198,19 @@ function replyConflict(conflict: Conflict | undefined, asked: LockMessage, reque
   request.reply("Rgetlock", { type, start, length, procId, clientId });
 }
 
-function lockRange(session: Session, { start, length, procId, clientId }: LockMessage) {
+function fileOf(session: Session, fid: Fid): U64 {
+  return fid.use.kind === "open" ? fid.use.file : session.server.qid(fid.node).path;
+}
+
+function lockRange(
+  session: Session,
+  { start, length, procId, clientId }: LockMessage,
+  user: User,
+): LockRange & Pick<Lock, "isRelayed"> {
   const end = length === 0 ? Infinity : start + length;
-  return { start, end, owner: { session, procId, clientId } };
+  const holder = session.engine.grace && holderOf(clientId);
+  if (!holder) return { start, end, owner: { session, procId, clientId } };
+  return { start, end, owner: lastingOwner(user.name, procId, holder), isRelayed: holder.isRelayed };
 }
 
 function lockOf(
@@ -181,5 +220,5 @@ function lockOf(
   fid: Fid,
   outside: OutsideLocks | undefined,
 ): Lock {
-  return { type, ...lockRange(session, message), through: fid, outside };
+  return { type, ...lockRange(session, message, fid.user), through: fid, outside };
 }

@@ -88,8 +88,10 @@ export class OpenFiles {
       lock: (wanted, by) =>
         run("Tlock", by, (call) => {
           if (elsewhere) {
+            const isLock = wanted.type !== "unlock";
+            if (isLock && locks.reserved(open.file, lockOf(wanted))) return false;
             return then(elsewhere.lock(named(wanted), call), (isTaken) => {
-              if (isTaken) locks.noteElsewhere(open, wanted);
+              if (isTaken && isLock) locks.takenElsewhere(open.file, lockOf(wanted));
               return isTaken;
             });
           }

@@ -1,10 +1,10 @@
-import type { LockRequest } from "../file_server.ts";
 import type { U64 } from "../../qid.ts";
 import { NineError } from "../../../os/mod.ts";
+import { FLOCK_OWNER } from "./holder.ts";
 import {
   excludes,
   type Lock,
-  type LockOwner,
+  type LockRange,
   LockTable,
   LockType,
   type OutsideLocks,
@@ -21,6 +21,12 @@ interface Waiter {
 /** Called once: without an argument when the lock is taken, else with the error. */
 export type Settle = (failure?: unknown) => void;
 
+/** Hears of each lock before its client does, and of each unlock. */
+export interface LockListener {
+  taken(file: U64, lock: Lock): void;
+  released(file: U64, range: LockRange): void;
+}
+
 /** Requests, waiting or expected again, that one file may have. */
 const WAITERS_MAX = 1000;
 /** How many locks and requests are looked at to find a deadlock, or whether somebody holds anything. */
@@ -31,8 +37,8 @@ const STEPS_MAX = 10_000;
  * non-blocking request takes a free lock even if others are waiting.
  */
 export class LockQueue {
+  listener: LockListener | undefined;
   readonly #held = new LockTable();
-  readonly #lockedElsewhere = new Set<object>();
   readonly #queues = new Map<U64, Waiter[]>();
   /** For each locked file that has one, the `outside` of its first lock. */
   readonly #outside = new Map<U64, OutsideLocks>();
@@ -84,7 +90,28 @@ export class LockQueue {
 
   /** The lock of another owner that keeps this one from being taken. */
   conflict(file: U64, lock: Lock): Lock | undefined {
-    return this.#held.conflict(file, lock) ?? (this.#outside.get(file) ?? lock.outside)?.conflict(lock);
+    // A program's flock(2) is not excluded by a client's byte range, which would hide it.
+    const flock = FLOCK_OWNER.test(lock.owner.clientId) ? lock.outside?.conflict(lock) : undefined;
+    const held = flock ?? this.#held.conflict(file, lock);
+    if (!held) return (this.#outside.get(file) ?? lock.outside)?.conflict(lock);
+    return lock.outside && held !== flock && !held.outside ? unnamed(held) : held;
+  }
+
+  /** For a file whose locks another server grants: a conflicting lock that is kept here for an absent holder. */
+  reserved(file: U64, lock: Lock): Lock | undefined {
+    const held = this.#held.conflict(file, lock);
+    return held && unnamed(held);
+  }
+
+  /** Holds a lock for an absent holder, in the place of the one that it had. */
+  reserve(file: U64, lock: Lock): void {
+    this.#held.replace(file, lock);
+  }
+
+  /** Call it when another server has granted a lock. */
+  takenElsewhere(file: U64, lock: Lock): void {
+    this.#held.release(file, lock);
+    this.listener?.taken(file, lock);
   }
 
   /** Tries the waiters' locks again, since nothing reports the end of an outside lock. */
@@ -92,37 +119,31 @@ export class LockQueue {
     this.#serve(file);
   }
 
+  /** Whether a client holds a lock on the file that is not of flock(2). */
+  hasByteRange(file: U64): boolean {
+    return this.#held.on(file).some(({ owner }) => !FLOCK_OWNER.test(owner.clientId));
+  }
+
   isLocked(file: U64): boolean {
     return this.#held.on(file).length > 0;
   }
 
   /** Gives back the owner's locks in the range. */
-  release(file: U64, range: { start: number; end: number; owner: LockOwner }): void {
+  release(file: U64, range: LockRange): void {
     this.#held.release(file, range);
+    this.listener?.released(file, range);
     this.#releaseOutside(file);
     this.#serve(file);
   }
 
   /** Gives back all that was taken through one fid, and forgets what is expected through it. */
   releaseThrough(file: U64, through: object): void {
-    this.#lockedElsewhere.delete(through);
     this.#held.releaseThrough(file, through);
     this.#releaseOutside(file);
     const queue = this.#queues.get(file);
     if (!queue) return;
     this.#queues.set(file, queue.filter(({ lock }) => lock.through !== through));
     this.#serve(file);
-  }
-
-  /** Call it when another server has granted or released a lock for this open file. It only serves `areHeld`. */
-  noteElsewhere(through: object, { type, start, length }: LockRequest): void {
-    if (type !== "unlock") this.#lockedElsewhere.add(through);
-    else if (start === 0 && length === 0) this.#lockedElsewhere.delete(through);
-  }
-
-  /** Whether a client holds a lock, here or on another server. */
-  get areHeld(): boolean {
-    return this.#held.size + this.#lockedElsewhere.size > 0;
   }
 
   /** How many locks are held or waited for on all files. */
@@ -137,9 +158,10 @@ export class LockQueue {
     const outside = lock.outside && this.#outside.getOrInsert(file, lock.outside);
     let isTaken = false;
     try {
-      if (outside?.take(lock, this.#held.on(file)) === false) return false;
+      if (outside?.take(lock, this.#heldOutside(file)) === false) return false;
       this.#held.take(file, lock);
       isTaken = true;
+      this.listener?.taken(file, lock);
       return true;
     } finally {
       if (!isTaken) this.#releaseOutside(file);
@@ -150,8 +172,14 @@ export class LockQueue {
   #releaseOutside(file: U64): void {
     const outside = this.#outside.get(file);
     if (!outside) return;
-    if (!this.isLocked(file)) this.#outside.delete(file);
-    outside.keepOnly(this.#held.on(file));
+    const held = this.#heldOutside(file);
+    if (held.length === 0) this.#outside.delete(file);
+    outside.keepOnly(held);
+  }
+
+  /** A lock from before a restart holds against outside programs only once its owner has taken it again. */
+  #heldOutside(file: U64): Lock[] {
+    return this.#held.on(file).filter(({ outside }) => outside);
   }
 
   /** Gives locks to those whose turn it is. */
@@ -212,6 +240,12 @@ export class LockQueue {
     }
     return false;
   }
+}
+
+/** A holder that finds its own name on a lock relies on having had it all the time, which a reservation does not promise. */
+function unnamed(lock: Lock): Lock {
+  const clientId = FLOCK_OWNER.test(lock.owner.clientId) ? "flock " : "";
+  return { ...lock, owner: { ...lock.owner, procId: 0, clientId } };
 }
 
 function isSame(a: Lock, b: Lock): boolean {

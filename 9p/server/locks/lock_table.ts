@@ -15,7 +15,13 @@ export interface Lock {
   readonly through: object;
   /** Set if programs can also lock the file without this server. */
   readonly outside?: OutsideLocks;
+  /** Whether its holder is behind another node: see `Holder`. */
+  readonly isRelayed?: boolean;
+  /** The file's path, if another server grants the lock to a `Holder`. */
+  readonly path?: string | undefined;
 }
+
+export type LockRange = Pick<Lock, "start" | "end" | "owner">;
 
 /**
  * The locks of a file that programs also open directly, such as one in a served folder. One object holds the locks of all
@@ -32,7 +38,8 @@ export interface OutsideLocks {
 
 /** A process of a client, identified within its session only. Locks of one owner never conflict. */
 export interface LockOwner {
-  readonly session: object;
+  /** The name of the user instead, for an owner that outlasts its session. */
+  readonly session: object | string;
   readonly procId: number;
   readonly clientId: string;
 }
@@ -48,9 +55,17 @@ export class LockTable {
   take(file: U64, lock: Lock): Lock | undefined {
     const conflict = this.conflict(file, lock);
     if (conflict) return conflict;
-    const rest = without(this.#files.get(file) ?? [], lock);
-    this.#keep(file, [...rest, lock]);
+    this.replace(file, lock);
     return undefined;
+  }
+
+  /** Puts the lock in the place of its owner's locks in the range, whatever other owners hold. */
+  replace(file: U64, lock: Lock): void {
+    this.#keep(file, [...without(this.on(file), lock), lock]);
+  }
+
+  files(): IteratorObject<[U64, readonly Lock[]]> {
+    return this.#files.entries();
   }
 
   /** The first lock of another owner that keeps this one from being taken. */
@@ -74,7 +89,7 @@ export class LockTable {
   }
 
   /** Gives back the owner's locks in the range; one in the middle of a lock makes it two. */
-  release(file: U64, range: { start: number; end: number; owner: LockOwner }): void {
+  release(file: U64, range: LockRange): void {
     const held = this.#files.get(file);
     if (held) this.#keep(file, without(held, range));
   }
@@ -115,11 +130,11 @@ export function sameOwner(a: { owner: LockOwner }, b: { owner: LockOwner }): boo
 }
 
 /** The held locks, minus this owner's locks in the range. */
-function without(held: readonly Lock[], range: { start: number; end: number; owner: LockOwner }): Lock[] {
+function without(held: readonly Lock[], range: LockRange): Lock[] {
   return held.flatMap((lock) => sameOwner(lock, range) ? cut(lock, range) : [lock]);
 }
 
-function overlaps(a: { start: number; end: number }, b: { start: number; end: number }): boolean {
+export function overlaps(a: { start: number; end: number }, b: { start: number; end: number }): boolean {
   return a.start < b.end && b.start < a.end;
 }
 

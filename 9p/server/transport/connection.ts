@@ -92,6 +92,7 @@ export class Connection implements Outlet {
     this.#ahead = new Ahead(duplex);
     duplex.absence?.subscribe((isAbsent) => {
       this.#isAbsent = isAbsent;
+      this.session.absentSinceMs = isAbsent ? performance.now() : undefined;
       if (!isAbsent) this.#progressAt = performance.now();
     });
   }

@@ -62,6 +62,7 @@ async function runToEnd(run: Run): Promise<Ending & { isInterrupted: boolean }> 
     uname: delegatedUname({ user, scopes: scopesOf(treeBinds) }),
     principals,
     sendsBytes: false,
+    reclaimsLocks: true,
     msize: IO_BYTES_MAX + IOHDRSZ,
     waitMs: WAIT_MS,
   });

@@ -5,6 +5,8 @@ import { type CachedInode, cachedInode, cachedInodeNumber } from "../../../os/li
 /** The descriptors of one process that are looked at. */
 const DESCRIPTORS_MAX = 1024;
 
+const LINEAGE_MAX = 100;
+
 /** Empty for a thread that has ended, or is in another PID namespace. */
 export function programOf(tid: number): string {
   return read(`/proc/${tid}/comm`).trim();
@@ -15,10 +17,37 @@ export function isSameProcess(tid: number, other: number): boolean {
   return tid === other || read(`/proc/${tid}/task/${other}/comm`) !== "";
 }
 
+/** The thread's process, then that one's parent, and so on. Just `tid` where /proc does not show it. */
+export function lineageOf(tid: number): number[] {
+  const pids: number[] = [];
+  // Not /proc/PID/stat, which waits for an execve(2) that may be waiting for this mount.
+  for (let next = tid; next > 0 && pids.length < LINEAGE_MAX;) {
+    const found = /^Tgid:\s*(\d+)$[^]*?^PPid:\s*(\d+)$/m.exec(read(`/proc/${next}/status`));
+    if (!found) break;
+    pids.push(Number(found[1]));
+    next = Number(found[2]);
+  }
+  return pids.length > 0 ? pids : [tid];
+}
+
 /** Whether the thread's standard output has this inode number. */
 export function isOutputOf(tid: number, ino: number | bigint): boolean {
-  const info = read(`/proc/${tid}/fdinfo/1`);
-  const found = /^ino:\s*(\d+)$/m.exec(info)?.[1] ?? cachedInodeNumber(`/proc/${tid}/fd/1`);
+  return isOpenAs(tid, "1", ino);
+}
+
+/** Whether any descriptor of the thread has this inode number. */
+export function hasOpen(tid: number, ino: number | bigint): boolean {
+  try {
+    return Deno.readDirSync(`/proc/${tid}/fdinfo`).some(({ name }) => isOpenAs(tid, name, ino));
+  } catch {
+    // The thread has ended, or is another user's.
+    return false;
+  }
+}
+
+function isOpenAs(tid: number, fd: string, ino: number | bigint): boolean {
+  const info = read(`/proc/${tid}/fdinfo/${fd}`);
+  const found = /^ino:\s*(\d+)$/m.exec(info)?.[1] ?? cachedInodeNumber(`/proc/${tid}/fd/${fd}`);
   return `${found}` === `${ino}`;
 }
 

@@ -27,11 +27,14 @@ export class Request implements CachingContext {
   /** Whether it has an effect that a program must not ask for a second time. */
   hasEffect = false;
   readonly header: ReturnType<typeof abi.in_header.read>;
+  /** The thread on whose behalf it is made. */
+  caller: number;
   #at = abi.in_header.bytes;
   #aborter: AbortController | undefined;
 
   constructor(readonly bytes: Uint8Array, readonly view: DataView) {
     this.header = abi.in_header.read(view, 0);
+    this.caller = this.header.pid;
   }
 
   /** Made when somebody looks at it: many requests end before that. */

@@ -275,6 +275,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       }
       const offset = file.stream?.written ?? position;
       const isMapped = (write_flags & Fuse.WRITE_CACHE) !== 0;
+      // The kernel writes mapped pages in the name of no process.
+      if (isMapped) request.caller = file.opener;
       const appends = !isMapped && (flags & O.APPEND) !== 0;
       const handle = appends === file.appends || file.isStream
         ? file.handle

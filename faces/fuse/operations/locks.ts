@@ -16,7 +16,7 @@ export function lockOperations(fs: FileSystem): Operations {
     const lk = request.take(abi.lk_in);
     const isFlock = (lk.lk_flags & Fuse.LK_FLOCK) !== 0;
     const range = {
-      // servers/host/libc/locks.ts tells the two kinds apart by this word.
+      // `FLOCK_OWNER` tells the two kinds apart by this word.
       owner: `${isFlock ? "flock " : ""}${lk.owner}`,
       start: Math.min(lk["lk.start"], START_MAX),
       end: lk["lk.end"] >= START_MAX ? Infinity : lk["lk.end"] + 1,

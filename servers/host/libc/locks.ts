@@ -11,9 +11,6 @@ const FLOCK_OPERATIONS = { read: 1, write: 2, unlock: 8 };
 /** A file system without locks, where no program can hold one either. */
 const UNSUPPORTED: readonly number[] = [Errno.EOPNOTSUPP, Errno.ENOSYS, Errno.EINVAL];
 
-/** 9P has one kind of lock, and the kernel has two. Lux9's mount marks flock(2) in the name of the owner. */
-export const FLOCK_OWNER = /(^|:)flock /;
-
 type Range = Pick<Lock, "start" | "end">;
 
 /** flock(2). Returns false if another open file is in the way. */

@@ -50,7 +50,7 @@ export function cachedRemote(connect: Connect, options: CachedRemoteOptions): Ca
   const tree: Remote = remote(connect, {
     ...options,
     asksForLeases: true,
-    onConnected: () => files.retakeLocks(),
+    reclaimsLocks: true,
   });
   const plain = tree.server;
   const files = openFilesOf.get(plain)!;
@@ -111,6 +111,7 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
   async function open(node: Dentry, flags: number, call: RequestContext): Promise<Handle> {
     const bytes = canWrite(flags) ? 0 : LOOK_BYTES_MAX;
     const count = node.qid.type & Qt.DIR ? LOOK_ENTRIES_MAX : bytes;
+    if (flags & O.TRUNC) await files.locks.admit(call);
     const looked = await lookups.open(node, { steps: Step.OPEN, flags, count }, call);
     if (!looked) return await plain.open!(node, flags, call);
     const { life, file, place, leases, reply } = looked;
@@ -216,7 +217,10 @@ function changes(lookups: Lookups): Partial<Server> {
     const leases = looksStored(dentry.qid) ? lookups.leasesOf() : undefined;
     if (!leases) return act(call);
     // With `seen`, the walk to a new name is sent behind its creation.
-    return leases.follow(call.signal, () => act({ user: call.user, signal: call.signal, seen: new Map() }));
+    return leases.follow(
+      call.signal,
+      () => act({ user: call.user, signal: call.signal, session: call.session, seen: new Map() }),
+    );
   }
 
   /** A change that destroys data is worth a round trip for "asking". */

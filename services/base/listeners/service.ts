@@ -1,4 +1,11 @@
-import { type Address, directSession, Engine, formatAddress, Service } from "../../../9p/mod.ts";
+import {
+  type Address,
+  directSession,
+  Engine,
+  formatAddress,
+  type LockRecord,
+  Service,
+} from "../../../9p/mod.ts";
 import type { BulkStreams } from "../../../faces/client/bulk/mod.ts";
 import {
   type Config,
@@ -8,7 +15,9 @@ import {
   parseListen,
   refusal,
 } from "../../../node/config/mod.ts";
+import { releaseAbandoned } from "./abandoned_lock.ts";
 import { fillDemo } from "./demo.ts";
+import { LockJournalFile } from "./lock_journal.ts";
 import { prepareSocketFolder, socketOf } from "../../../node/home/mod.ts";
 import { delegatedUser } from "../../../node/users/mod.ts";
 import { addRemark, listChanges, runAll, withFlags, without } from "../../../node/service/changes.ts";
@@ -39,9 +48,17 @@ export const listeners = declareService({
   home: ["run"],
   async start({ home, config, launch, users, call, servers, services }, { scheduler: { accounts } }) {
     let bulk: Promise<BulkStreams> | undefined;
+    const stopped = new AbortController();
+    const journal = launch && launch.onlySocket === undefined
+      ? new LockJournalFile(`${home}/run/locks`, (thrown) => queueMicrotask(() => engine.reportQuiet(thrown)))
+      : undefined;
+    const asOwner = { user: users.owner, signal: stopped.signal };
+    // The first calls come while the engine is made.
+    const onAbandoned = (lock: LockRecord) => queueMicrotask(() => releaseAbandoned(engine, lock, asOwner));
     const engine: Engine = new Engine(servers.ownMounts.listenTo(services.tree), {
       principals: users.principals,
       accounts,
+      grace: journal && { journal, onAbandoned },
       openBulk: async (dir, by) => (await (bulk ??= bulkStreams(engine))).open(dir, by),
       onError: (report) => services.onError(report),
     });
@@ -84,9 +101,11 @@ export const listeners = declareService({
       return entry;
     }
 
-    function stop(hasSuccessor: boolean): Promise<void> {
+    async function stop(hasSuccessor: boolean): Promise<void> {
       for (const { waiting } of entries) waiting?.retries.abort();
-      return service.stop({ hasSuccessor });
+      stopped.abort();
+      await service.stop({ hasSuccessor });
+      await journal?.[Symbol.asyncDispose]();
     }
 
     async function apply(config: Config): Promise<void> {
@@ -126,7 +145,6 @@ export const listeners = declareService({
         ...waiting().length > 0 && { listenWaiting: waitingText(waiting()) },
         connections: service.connections.size,
         fids: engine.fids,
-        ...engine.locks.areHeld && { hasFileLocks: true },
         bytesInFlight: engine.budget.used,
       }),
       async verify(next) {

@@ -7,6 +7,7 @@ import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { run } from "../command.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { workThroughCrashes } from "./crashes.ts";
+import { isFree, LockJob } from "./lock_job.ts";
 import { mountOwn, Rig, rigMissing, sh } from "./rig.ts";
 import { eventually } from "../../support/slowness.ts";
 
@@ -78,13 +79,10 @@ interopTest("fuse: never stuck", missing, async (t) => {
   });
 
   await t.step(
-    "down warns of locks and names the mounts that remain, and the folder above one can be listed",
+    "down names the mounts that remain, and the folder above one can be listed",
     async () => {
-      await using locked = await Deno.open(`${volume}/file`, { write: true });
-      await locked.lock(true);
       const { stderr } = await run(LAUNCHER, ["down", "--home", rig.home]);
       await rig.node.end("SIGTERM");
-      assert.match(stderr, /Programs hold file locks/);
       for (const { directory } of [patient, hasty]) {
         assert.ok(stderr.includes(`lux9 umount ${directory}\n`), stderr);
         const listed = await run("timeout", ["60", "ls", "-ld", directory]);
@@ -95,6 +93,59 @@ interopTest("fuse: never stuck", missing, async (t) => {
       await eventually(isBack, "the mount is back");
     },
   );
+
+  await t.step(
+    "a lock waits for a mount that comes back late, but not for a holder that has ended",
+    async () => {
+      await using killed = await rig.mount();
+      await using kept = await LockJob.start(`${volume}/kept`);
+      await using ended = await LockJob.start(`${volume}/ended`);
+      await using _orphan = await LockJob.start(`${killed.directory}/volume/orphan`);
+      await rig.node.end("SIGKILL");
+      await killed.end("SIGKILL");
+      await ended[Symbol.asyncDispose]();
+      Deno.kill(patient.pid, "SIGSTOP");
+      try {
+        await rig.up();
+        await eventually(isBack, "the other mount is back");
+        assert.equal(await isFree(`${hasty.directory}/kept`), false);
+        assert.ok(await isFree(`${hasty.directory}/orphan`));
+      } finally {
+        Deno.kill(patient.pid, "SIGCONT");
+      }
+      assert.ok(await kept.succeeds(`echo text >${volume}/result`));
+      await eventually(() => isFree(`${hasty.directory}/ended`));
+      assert.equal(await isFree(`${hasty.directory}/kept`), false);
+    },
+  );
+
+  await t.step(
+    "a holder whose lock a local program has taken changes nothing, unlike other programs",
+    async () => {
+      await using job = await LockJob.start(`${patient.directory}/host/job.lock`);
+      assert.ok(await job.succeeds(`echo first >${volume}/result`));
+      await rig.node.end("SIGTERM");
+      const waiting = job.succeeds(`echo late >${volume}/result`);
+      await using _rival = await LockJob.start(`${rig.hostFolder}/job.lock`);
+      await rig.up();
+      assert.equal(await waiting, false);
+      for (
+        const change of ["echo late >>result", "rm result", "mv result moved", "mkdir made", "chmod 0 result"]
+      ) {
+        assert.equal(await job.succeeds(`cd ${volume} && ${change}`), false, change);
+      }
+      assert.ok(await job.succeeds(`grep -qx first ${volume}/result`));
+      assert.equal(await sh('echo other >>"$1"; cat "$1"', `${volume}/result`), "first\nother");
+    },
+  );
+
+  await t.step("a lock is lost if a local program changes its file while the node is down", async () => {
+    await using job = await LockJob.start(`${patient.directory}/host/counter`);
+    await rig.node.end("SIGKILL");
+    await sh('sleep 0.1; flock "$1" sh -c \'echo 1 >"$0"\' "$1"', `${rig.hostFolder}/counter`);
+    await rig.up();
+    assert.equal(await job.succeeds(`echo 1 >${patient.directory}/host/counter`), false);
+  });
 
   await t.step("a working directory follows a move that was made while the node was away", async () => {
     await sh('mkdir -p "$1/old/sub"; echo kept >"$1/old/sub/f"', rig.hostFolder);

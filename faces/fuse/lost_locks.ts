@@ -1,0 +1,163 @@
+import {
+  Errno,
+  errnoOf,
+  type FileServer,
+  type MaybePromise,
+  NineError,
+  O,
+  reasonOf,
+  type RequestContext,
+  then,
+} from "../../9p/mod.ts";
+import { recover } from "../../lib/async/maybe_promise.ts";
+import { within } from "../../lib/async/pause.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
+import { hasOpen, isSameProcess, lineageOf, programOf } from "./kernel/caller.ts";
+import { Request, UNINTERRUPTED } from "./kernel/request.ts";
+import type { OpenFile } from "./open_file.ts";
+
+/** For so long after the server's last answer about a lock, and after a look at a process, neither is asked again. */
+const TRUST_MS = 1000;
+/** How often a change is sent again that the server has held back for a lock, and how long the server gets in between. */
+const RETRIES_MAX = 10;
+const RETRY_MS = 50;
+const CALLERS_MAX = 1000;
+const PROBE = { type: "read", start: 0, length: 1, procId: 0, clientId: "" } as const;
+const CHANGES = [
+  "write",
+  "setattr",
+  "open",
+  "create",
+  "make",
+  "remove",
+  "unlink",
+  "rename",
+  "link",
+  "setxattr",
+];
+
+/** The processes that have taken locks through an open file. */
+type Takers = readonly { readonly pid: number; readonly isFlock: boolean }[];
+
+/** A thread that changes something. */
+interface Caller {
+  readonly atMs: number;
+  /** Its process, and that one's ancestors. */
+  readonly lineage: readonly number[];
+  readonly holds: WeakMap<OpenFile, boolean>;
+}
+
+/**
+ * Fails the changes of a program whose lock is lost, to any file of the mount, until it releases that lock. A lock file is never
+ * written, so nothing else would stop its holder from going on beside the next one.
+ *
+ * Before a holder's change, the server is asked about locks that it has not confirmed for a second. A change that meets a new
+ * connection sooner gets ENOLCK from `HeldLocks.admit`, upon which no lock counts as confirmed.
+ */
+export class LostLocks {
+  /** The open files that have had locks, and when the server last confirmed them. */
+  readonly #confirmedMs = new Map<OpenFile, number>();
+  /** Locks on files that this mount has removed exclude nobody. */
+  readonly #removed = new WeakSet<OpenFile>();
+  readonly #callers = new Map<number, Caller>();
+
+  constructor(readonly server: FileServer<object>, readonly takersOf: (file: OpenFile) => Takers) {}
+
+  /** Call it when the server has granted a lock. */
+  confirmed(file: OpenFile): void {
+    this.#confirmedMs.set(file, performance.now());
+  }
+
+  closed(file: OpenFile): void {
+    this.#confirmedMs.delete(file);
+  }
+
+  /** The server, with the check before each of its changes. */
+  guard<S extends FileServer<object>>(server: S): S {
+    const guarded = CHANGES.filter((name) => name in server).map((name) => {
+      const change = server[name as keyof S] as (...args: unknown[]) => MaybePromise<unknown>;
+      return [name, (...args: unknown[]) => {
+        const send = () => change.apply(server, args);
+        if (this.#confirmedMs.size === 0 || name === "open" && !(Number(args[1]) & O.TRUNC)) return send();
+        const sent = this.#change(send, args.at(-1) as RequestContext, RETRIES_MAX);
+        return name === "remove" || name === "unlink" ? then(sent, () => this.#noteRemoved(args[0])) : sent;
+      }];
+    });
+    return { ...server, ...Object.fromEntries(guarded) };
+  }
+
+  #change(send: () => MaybePromise<unknown>, call: RequestContext, retries: number): MaybePromise<unknown> {
+    return then(this.#check(call), () =>
+      recover(send, async (thrown) => {
+        if (errnoOf(thrown) !== Errno.ENOLCK || retries === 0) throw thrown;
+        const files = [...this.#confirmedMs.keys()];
+        for (const file of files) this.#confirmedMs.set(file, -Infinity);
+        // Only a holder waits for the outcome, in its next check.
+        await within(RETRY_MS, Promise.allSettled(files.map((file) => this.#confirm(file, UNINTERRUPTED))));
+        return await this.#change(send, call, retries - 1);
+      }));
+  }
+
+  #check(call: RequestContext): Promise<unknown> | undefined {
+    if (!(call instanceof Request)) return undefined;
+    const oldMs = performance.now() - TRUST_MS;
+    const due: OpenFile[] = [];
+    for (const [file, atMs] of this.#confirmedMs) {
+      if (atMs < oldMs && !this.#removed.has(file) && this.#isHolder(call.caller, file)) due.push(file);
+    }
+    return due.length === 0 ? undefined : Promise.all(due.map((file) => this.#confirm(file, call)));
+  }
+
+  /** Any request about a file's locks fails once the file could not be reopened with them. */
+  async #confirm(file: OpenFile, call: RequestContext): Promise<void> {
+    if (!this.#confirmedMs.has(file)) return;
+    const name = JSON.stringify(this.server.name(file.node));
+    try {
+      await this.server.locks?.(file.node, file.handle)?.getlock(PROBE, call);
+    } catch (thrown) {
+      if (call.signal.aborted) throw thrown;
+      if (this.#confirmedMs.has(file) && errnoOf(thrown) !== Errno.EOPNOTSUPP) {
+        throw new NineError(
+          "EIO",
+          `A program has lost its lock on ${name}, and may change nothing until it releases it: ${
+            reasonOf(thrown)
+          }`,
+        );
+      }
+    }
+    if (this.#confirmedMs.has(file)) this.confirmed(file);
+  }
+
+  /**
+   * Whether the thread works under a lock of the file: its process or an ancestor has taken it. flock(2) belongs to the open
+   * file, so its opener holds it too, as after `exec 9>lock; flock 9`, and so does a daemon that has inherited it.
+   */
+  #isHolder(tid: number, file: OpenFile): boolean {
+    const takers = this.takersOf(file);
+    if (takers.length === 0) return false;
+    const { lineage, holds } = this.#callerOf(tid);
+    if (takers.some(({ pid }) => lineage.includes(pid))) return true;
+    if (!takers.some(({ isFlock }) => isFlock)) return false;
+    return holds.getOrInsertComputed(
+      file,
+      () =>
+        programOf(file.opener) === ""
+          ? hasOpen(tid, file.inode.attr.qid.path)
+          : lineage.some((pid) => isSameProcess(pid, file.opener)),
+    );
+  }
+
+  #callerOf(tid: number): Caller {
+    const known = this.#callers.get(tid);
+    const atMs = performance.now();
+    if (known && atMs - known.atMs < TRUST_MS) return known;
+    const caller: Caller = { atMs, lineage: lineageOf(tid), holds: new WeakMap() };
+    this.#callers.set(tid, caller);
+    evictOldest(this.#callers, CALLERS_MAX);
+    return caller;
+  }
+
+  #noteRemoved(node: unknown): void {
+    for (const file of this.#confirmedMs.keys()) if (file.node === node) this.#removed.add(file);
+  }
+}
