@@ -1,8 +1,17 @@
 /** The 9P lock behind an exclusive WebDAV lock: what fcntl(2) sees in a mount. */
-import { Errno, errnoOf, type LockRequest, O, type RemoteFile, type Tree } from "../../9p/mod.ts";
+import {
+  Errno,
+  errnoOf,
+  FLOCK_OWNER,
+  type LockRequest,
+  O,
+  type RemoteFile,
+  type Tree,
+} from "../../9p/mod.ts";
 
 /** Replaced files that stay locked, for programs that opened them before a save. */
 const REPLACED_MAX = 4;
+const AS_FLOCK = wholeFile("flock webdav");
 
 export class FileLock {
   readonly #files: RemoteFile[] = [];
@@ -15,7 +24,8 @@ export class FileLock {
     const file = await tree.open(this.path, O.WRONLY);
     try {
       if (this.#files.some(({ qid, client }) => qid.path === file.qid.path && !client.end)) return true;
-      if (!await file.lock(wholeFile(this.token))) return false;
+      const isFlocked = FLOCK_OWNER.test((await file.getlock(AS_FLOCK))?.clientId ?? "");
+      if (isFlocked || !await file.lock(wholeFile(this.token))) return false;
       if (!this.#isReleased) this.#files.push(file);
       if (this.#files.length > REPLACED_MAX + 1) this.#files.shift()!.letGo();
       return true;
@@ -34,11 +44,15 @@ export class FileLock {
   }
 }
 
-/** The client id of the holder of a 9P lock on a regular file. For a `FileLock`, that is its token. */
+/**
+ * The client id of the holder of a 9P lock on a regular file. For a `FileLock`, that is its token. In a served folder, the
+ * programs of that machine have two kinds of lock, and each shows only to a question of its kind.
+ */
 export async function lockHolder(tree: Tree, path: string): Promise<string | undefined> {
   try {
     await using file = await tree.open(path);
-    return (await file.getlock(wholeFile("webdav")))?.clientId;
+    const [flock, range] = await Promise.all([file.getlock(AS_FLOCK), file.getlock(wholeFile("webdav"))]);
+    return (flock ?? range)?.clientId;
   } catch {
     // A file that cannot be read may still be replaced or removed.
     return undefined;

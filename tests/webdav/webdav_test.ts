@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { O, S, Tree } from "../../9p/mod.ts";
 import { parseXml } from "../../faces/webdav/xml.ts";
 import { processClaim } from "../../node/users/mod.ts";
+import { LAUNCHER } from "../../os/mod.ts";
+import { mustRun } from "../interop/command.ts";
 import { HttpRig } from "../http/rig.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
@@ -133,6 +135,27 @@ Deno.test("WebDAV", async (t) => {
     await me.expect(423, "PUT /data/doc", {}, "lost");
     await me.expect(423, "DELETE /data/doc");
     assert.equal(await me.read("/data/doc"), "saved");
+  });
+
+  await t.step("an flock of a program in a served folder binds WebDAV clients", async () => {
+    await using stack = new AsyncDisposableStack();
+    const folder = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
+    await Deno.writeTextFile(`${folder}/doc`, "text");
+    await mustRun(LAUNCHER, ["--addr", rig.node.socket, "serve", folder, "/served"]);
+    using program = await Deno.open(`${folder}/doc`);
+    for (const isExclusive of [true, false]) {
+      await program.lock(isExclusive);
+      await me.lock(423, "/served/doc");
+      await me.expect(423, "PUT /served/doc", {}, "lost");
+      await me.expect(423, "DELETE /served/doc");
+      await program.unlock();
+    }
+    const lock = await me.lock(200, "/served/doc");
+    await program.lock(true);
+    await me.expect(423, "PUT /served/doc", lock, "lost");
+    await program.unlock();
+    await me.expect(204, "PUT /served/doc", lock, "saved");
+    await me.expect(204, "UNLOCK /served/doc", lock);
   });
 
   await t.step("a folder's lock covers what is in it, and a file's lock keeps its folder", async () => {
