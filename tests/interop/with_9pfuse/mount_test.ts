@@ -58,6 +58,16 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     }
   });
 
+  await t.step("a file with another program's byte-range lock can only be read", async () => {
+    const locking = (call: string, script: string) =>
+      `python3 -c 'import fcntl, os, sys; f = open("${host}/db", "r+"); fcntl.${call}(f, fcntl.LOCK_SH)
+sys.exit(os.system("${script}") != 0)'`;
+    await sh("echo text >$HOST/db");
+    for (const write of [">", ">>", "<>"]) await fails(locking("lockf", `true ${write}tree/data/db`), /busy/);
+    assert.equal(await sh(locking("lockf", "cat tree/data/db")), "text\n");
+    await sh(locking("flock", "echo more >>tree/data/db"));
+  });
+
   await t.step("programs that append to a new file at once all succeed", async () => {
     const script = `exec 2>&1; for f in 1 2 3 4 5; do for j in 1 2 3; do
       (for i in $(seq 15); do echo "$j $i" >>tree/data/new$f; done) & done; wait; done; cat $HOST/new? | wc -l`;

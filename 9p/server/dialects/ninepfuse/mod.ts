@@ -34,6 +34,7 @@ import { measure } from "./generated_files.ts";
 import { checkNotGitLink, checkReplacesNoGitLink } from "./git_links.ts";
 import { inodes } from "./kernel_inode.ts";
 import { direntRoom, notePage, takePause } from "./listings.ts";
+import { checkNotLocked } from "./locked_files.ts";
 import { checkFolderWritable, checkTruncatable, checkWritable } from "./read_only_files.ts";
 import { checkOpenable } from "./special_files.ts";
 import { mayBeContinued, readPiece } from "./split_reads.ts";
@@ -87,7 +88,11 @@ export class NinePFuse implements NinePFuseRules<SessionRequest> {
     checkOpenable(session, fid);
     if (flags & O.TRUNC) noteTruncated(session, fid);
     const check = flags & O.TRUNC ? checkTruncatable : checkWritable;
-    const openIfWritable = () => then(this.#checksModes ? check(fid, request) : undefined, open);
+    const openIfWritable = () =>
+      then(
+        this.#checksModes ? check(fid, request) : undefined,
+        () => checkNotLocked(fid, flags, request).then(open),
+      );
     const openOther = async (node: unknown) => {
       // The new file is reached by the target's name, so the fid would no longer stand for its link.
       if (fid.link !== undefined) throw new NineError("ESTALE", "The link's target has just been replaced");
