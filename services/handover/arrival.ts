@@ -85,9 +85,15 @@ export class Arrival {
 
   async #catchUp(copy: MeshVolume, volume: string): Promise<void> {
     this.waitsFor = `the connected replicas of ${volume}, since an earlier holder's changes are not known`;
-    // A node that does not answer counts as away.
-    const gap = (await copy.catchUp(this.signal)).find(({ state }) => state === "behind");
-    if (gap) throw new Stalled(`${this.waitsFor}: ${gapText(gap)}`);
+    for (;;) {
+      const asked = copy.recipients;
+      // A node that does not answer counts as away.
+      const gap = (await copy.catchUp(this.signal)).find(({ state }) => state === "behind");
+      if (gap === undefined) return;
+      // The gap may be that of a laptop that has gone to sleep meanwhile.
+      const there = copy.recipients;
+      if (asked.every((node) => there.includes(node))) throw new Stalled(`${this.waitsFor}: ${gapText(gap)}`);
+    }
   }
 
   async #awaitRecords(copy: MeshVolume, volume: string, change: Change): Promise<void> {
