@@ -31,17 +31,22 @@ export class LockedFiles {
     return change.finally(() => this.note(dentry, file));
   }
 
-  /** Throws if the file, which was opened and locked again, may not be as its holder left it. */
-  async check({ place, locks, life }: Handle, file: RemoteFile): Promise<void> {
+  /**
+   * Throws if the file, which was opened and locked again, may not be as its holder left it. `vouchedFor`: its attributes just
+   * before the server said that it has kept the lock.
+   */
+  async check({ place, locks, life }: Handle, file: RemoteFile, vouchedFor: Attr | undefined): Promise<void> {
     if (locks.length === 0) return;
+    const attr = await file.getattr();
+    if (vouchedFor && stampOf(vouchedFor) === stampOf(attr)) return this.note(place, file);
     if (!this.covers(place)) {
-      if (wasChangedAfter(await file.getattr(), life.endedAtMs ?? Infinity)) throw this.#changed("has");
+      if (wasChangedAfter(attr, life.endedAtMs ?? Infinity)) throw this.#changed("has");
       return;
     }
     const noted = this.#stamps.get(place);
     if (!noted) return;
     const stamp = await noted;
-    if (stamp !== stampOf(await file.getattr())) {
+    if (stamp !== stampOf(attr)) {
       throw this.#changed(stamp === undefined ? "may have" : "has");
     }
   }

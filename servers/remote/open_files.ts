@@ -345,10 +345,10 @@ export class OpenFiles {
       const file = await from.clone();
       try {
         await file.open(flags);
+        const before = this.locked && locks.length > 0 ? await file.getattr() : undefined;
         const wasKept = await this.locks.retake(file, locks);
         await this.#checkContents(handle, file);
-        if (wasKept) this.locked?.note(handle.place, file);
-        else await this.locked?.check(handle, file);
+        await this.locked?.check(handle, file, wasKept ? before : undefined);
       } catch (thrown) {
         file.letGo();
         throw thrown;

@@ -199,7 +199,15 @@ export const common: Handlers<
     request.moved(data.byteLength);
     if (fid.use.kind === "xattr-write") return writeXattr(fid.use, offset, data, request);
     const written = writeFile(session, fid, offset, data, request);
-    const answered = then(written, (count) => request.reply("Rwrite", { count }));
+    const answered = then(written, (count) => {
+      const noted = fid.use.kind === "open"
+        ? session.engine.grace?.noteWrite(
+          fid.use.file,
+          () => session.server.getattr(fid.node, fid.handle, request),
+        )
+        : undefined;
+      return then(noted, () => request.reply("Rwrite", { count }));
+    });
     return session.during(fid, request, answered);
   },
 

@@ -3,7 +3,7 @@ import type { U64 } from "../../qid.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { Message } from "../../wire/messages.ts";
 import type { Fid } from "../fid.ts";
-import type { FileLocks, LockRequest, MaybePromise, User } from "../file_server.ts";
+import { type FileLocks, type LockRequest, type MaybePromise, then, type User } from "../file_server.ts";
 import type { Handlers, Session } from "../session.ts";
 import { holderOf, lastingOwner } from "../locks/holder.ts";
 import { type Lock, type LockRange, LockType, type OutsideLocks } from "../locks/lock_table.ts";
@@ -60,7 +60,16 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
     const type = typeOf(message);
     const elsewhere = fid.use.kind === "open" ? session.server.locks?.(fid.node, fid.use.handle) : undefined;
     if (!elsewhere || elsewhere.outside) {
-      return replyConflict(conflictOf(session, message, type, fid, elsewhere), message, request);
+      const getattr = () => session.server.getattr(fid.node, fid.handle, request);
+      const answered = then(
+        session.engine.grace?.isUnchanged(fileOf(session, fid), getattr),
+        (isUnchanged) => {
+          if (!request.dropped) {
+            replyConflict(conflictOf(session, message, type, fid, elsewhere, isUnchanged), message, request);
+          }
+        },
+      );
+      return session.during(fid, request, answered);
     }
     const asked = elsewhere.getlock(requestOf(session, message), request);
     return session.during(
@@ -175,12 +184,15 @@ function conflictOf(
   wanted: LockType,
   fid: Fid,
   elsewhere: FileLocks | undefined,
+  isUnchanged = false,
 ): Conflict | undefined {
   const { locks } = session.engine;
   const file = fileOf(session, fid);
   const conflict = (type: Lock["type"]) => {
     const lock = lockOf(session, message, type, fid, elsewhere?.outside);
-    return elsewhere && !elsewhere.outside ? locks.reserved(file, lock) : locks.conflict(file, lock);
+    return elsewhere && !elsewhere.outside
+      ? locks.reserved(file, lock)
+      : locks.conflict(file, lock, isUnchanged);
   };
   const held = wanted !== LockType.UNLOCK
     ? conflict(wanted)

@@ -1,6 +1,8 @@
+import { recover } from "../../../lib/async/maybe_promise.ts";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { U64 } from "../../qid.ts";
+import { type Attr, type MaybePromise, then } from "../file_server.ts";
 import { holderOf, isRunning } from "./holder.ts";
 import type { LockListener, LockQueue } from "./lock_queue.ts";
 import {
@@ -28,6 +30,8 @@ export interface LockRecord {
   readonly isLocal: boolean;
   /** The file's path, if another server has granted the lock. */
   readonly path?: string | undefined;
+  /** The file's length and modification time after a client's write: see `noteWrite`. */
+  readonly stamp?: string | undefined;
 }
 
 /** Stores locks for the engine's next start. It never throws: a lock is granted also on a full disk. */
@@ -89,6 +93,7 @@ export class LockGrace implements LockListener {
   readonly #recorded = new LockTable();
   readonly #absences = new Set<Absence>();
   readonly #lapsed = new Map<U64, Lapsed[]>();
+  readonly #stamps = new Map<U64, string>();
   readonly #isLocal = new Map<string, boolean>();
   #sweeps: ReturnType<typeof setInterval> | undefined;
 
@@ -97,7 +102,8 @@ export class LockGrace implements LockListener {
     this.#options = options;
     const stored = new LockTable();
     for (const record of options.journal.restored) {
-      const { file, type, start, length, user, procId, clientId, isLocal, path } = record;
+      const { file, type, start, length, user, procId, clientId, isLocal, path, stamp } = record;
+      if (stamp !== undefined) this.#stamps.set(file, stamp);
       const range = { start, end: start + (length || Infinity), owner: { session: user, procId, clientId } };
       if (type === LockType.UNLOCK) stored.release(file, range);
       else stored.replace(file, { ...range, type, through: record, isLocal, path } as Recorded);
@@ -105,6 +111,7 @@ export class LockGrace implements LockListener {
     for (const [file, locks] of stored.files()) {
       for (const lock of locks) this.#keep(file, [lock], this.#graceMs);
     }
+    for (const file of this.#stamps.keys()) if (this.#on(file).length === 0) this.#stamps.delete(file);
     this.#sweep();
   }
 
@@ -139,6 +146,27 @@ export class LockGrace implements LockListener {
       "ENOLCK",
       "The lock ended while its holder was away, and another program has held it since: open the file again",
     );
+  }
+
+  /**
+   * While this engine is down, a program of its machine can lock and change a served file. A holder on another node looks for that,
+   * but cannot tell it from a write of its own that was under way. So the journal has the file's stamp after each write.
+   */
+  noteWrite(file: U64, getattr: () => MaybePromise<Attr>): MaybePromise<void> {
+    const isProtected = () => this.#on(file).length > 0 && this.#on(file).every(({ outside }) => outside);
+    if (!isProtected() || this.#on(file).every(({ isLocal, isRelayed }) => isLocal && !isRelayed)) return;
+    return then(stampBy(getattr), (stamp) => {
+      if (stamp === undefined || !isProtected()) return;
+      this.#stamps.set(file, stamp);
+      const [lock] = this.#on(file);
+      this.#append({ ...recordOf(file, lock, lock.type), stamp });
+    });
+  }
+
+  /** Whether the file has locks from before the restart, and is as the last write left it. */
+  isUnchanged(file: U64, getattr: () => MaybePromise<Attr>): MaybePromise<boolean> {
+    if (!this.#stamps.has(file) || this.#on(file).every(({ outside }) => outside)) return false;
+    return then(stampBy(getattr), (stamp) => stamp !== undefined && stamp === this.#stamps.get(file));
   }
 
   /** Call it when a client closes a file, before the queue releases its locks. */
@@ -229,11 +257,10 @@ export class LockGrace implements LockListener {
   }
 
   #append(record: LockRecord): void {
-    const all = () =>
-      this.#recorded.files().flatMap(([file]) =>
-        this.#on(file).map((lock) => recordOf(file, lock, lock.type))
-      )
-        .toArray();
+    if (this.#on(record.file).length === 0) this.#stamps.delete(record.file);
+    const recordsOf = (file: U64) =>
+      this.#on(file).map((lock) => ({ ...recordOf(file, lock, lock.type), stamp: this.#stamps.get(file) }));
+    const all = () => this.#recorded.files().flatMap(([file]) => recordsOf(file)).toArray();
     this.#options.journal.append(record, all);
   }
 
@@ -244,6 +271,14 @@ export class LockGrace implements LockListener {
   #through(file: U64, through: object): Recorded[] {
     return this.#on(file).filter((lock) => lock.through === through);
   }
+}
+
+/** Undefined after an error, which only leaves the holder in doubt. */
+function stampBy(getattr: () => MaybePromise<Attr>): MaybePromise<string | undefined> {
+  return recover<string | undefined>(
+    () => then(getattr(), ({ size, mtimeSec, mtimeNsec }) => `${size} ${mtimeSec}.${mtimeNsec}`),
+    () => undefined,
+  );
 }
 
 function isRetaking(lapsed: Lock, range: LockRange): boolean {

@@ -88,13 +88,13 @@ export class LockQueue {
     this.#serve(file);
   }
 
-  /** The lock of another owner that keeps this one from being taken. */
-  conflict(file: U64, lock: Lock): Lock | undefined {
+  /** The lock of another owner that keeps this one from being taken. `isUnchanged`: as `LockGrace` says. */
+  conflict(file: U64, lock: Lock, isUnchanged = false): Lock | undefined {
     // A program's flock(2) is not excluded by a client's byte range, which would hide it.
     const flock = FLOCK_OWNER.test(lock.owner.clientId) ? lock.outside?.conflict(lock) : undefined;
     const held = flock ?? this.#held.conflict(file, lock);
     if (!held) return (this.#outside.get(file) ?? lock.outside)?.conflict(lock);
-    return lock.outside && held !== flock && !held.outside ? unnamed(held) : held;
+    return lock.outside && held !== flock && !held.outside && !isUnchanged ? unnamed(held) : held;
   }
 
   /** For a file whose locks another server grants: a conflicting lock that is kept here for an absent holder. */

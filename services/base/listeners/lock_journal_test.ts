@@ -29,6 +29,7 @@ const LOCK = {
   clientId: `flock 1${CHECKING_SUFFIX}`,
 } as const;
 const UNLOCK = { ...LOCK, type: "unlock" } as const;
+const TGETATTR = 24;
 const ONE_BYTE = new Uint8Array(1);
 const fail = (thrown: unknown) => assert.fail(`${thrown}`);
 
@@ -36,6 +37,7 @@ class Node implements AsyncDisposable {
   /** Whether clients that reconnect by themselves get in. */
   isReachable = true;
   refusals = 0;
+  losesGetattr = false;
   /** How long a node that starts now waits for this one. */
   waitMs = 60_000;
   graceMs = 3600_000;
@@ -89,7 +91,14 @@ class Node implements AsyncDisposable {
     if (!this.#service) throw new NineError("ECONNREFUSED", "The node is down");
     const [ours, theirs] = duplexPair();
     this.#service.serve(theirs, { address: "test", strict: false, identify: () => owner.user });
-    return ours;
+    const write = (bytes: Uint8Array) => {
+      if (this.losesGetattr && bytes[4] === TGETATTR) {
+        this.losesGetattr = false;
+        return Promise.resolve(bytes.length);
+      }
+      return ours.write(bytes);
+    };
+    return { read: (into: Uint8Array) => ours.read(into), write, close: () => ours.close() };
   }
 }
 
@@ -101,7 +110,10 @@ async function start(stack: AsyncDisposableStack, graceMs?: number) {
   far.start();
   const ownRoot = { uid: "owner", gid: "owner" };
   const near = stack.use(
-    new Node(`${folder.folder}/near`, (stack) => stack.use(far.link({ ownRoot, waitMs: far.waitMs })).server)
+    new Node(
+      `${folder.folder}/near`,
+      (stack) => stack.use(far.link({ ownRoot, waitMs: far.waitMs, node: "distant" })).server,
+    )
       .start(),
   );
   const mount = stack.use(near.link());
@@ -121,6 +133,7 @@ async function start(stack: AsyncDisposableStack, graceMs?: number) {
     close: async () => await server.close!(node, handle, owner),
     mkdir: async (name: string) =>
       await server.make!(root, name, { mode: 0o40755, uid: "owner", gid: "owner" }, owner),
+    path: folder.at("lock"),
     onDisk: () => stack.use(Deno.openSync(folder.at("lock"))),
   };
 }
@@ -192,6 +205,22 @@ Deno.test("a locked file waits for a restarted node to meet the other one, and i
   assert.deepEqual(await Promise.all(waiting), [1, 1, 1]);
   assert.equal(near.fids, fids);
 });
+
+for (const isChanged of [false, true]) {
+  Deno.test(`a writer that is cut off ${isChanged ? "loses" : "keeps"} its lock if the file ${isChanged ? "changes" : "stays"}`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { far, write, path } = await start(stack);
+    // The node stops before it is asked for the file's new time.
+    far.losesGetattr = true;
+    await write();
+    await eventually(() => !far.losesGetattr);
+    await far[Symbol.asyncDispose]();
+    if (isChanged) Deno.writeTextFileSync(path, "a local program's commit");
+    far.start();
+    if (isChanged) await assert.rejects(write(), errno("EIO"));
+    else assert.equal(await write(), 1);
+  });
+}
 
 for (const isTaken of [true, false]) {
   Deno.test(`after the grace period a lock comes back ${isTaken ? "not if another" : "if no other"} client had it`, async () => {
