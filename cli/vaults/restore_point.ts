@@ -41,6 +41,7 @@ import { pointGapText } from "../../lib/stages/mod.ts";
 import { trustIn } from "../../services/vaults/archive/restored_entry.ts";
 import { rightsForVolume, rightsWarnings } from "./restore_rights.ts";
 import { TERMINAL } from "../base/terminal_front_end.ts";
+import type { Entries } from "../../services/vaults/archive/parts.ts";
 
 const NAMES_SHOWN = 10;
 
@@ -116,7 +117,7 @@ export function restorePoint(
 
 async function checkFits(
   points: RestorePoints,
-  entries: ReadonlyMap<string, Uint8Array>,
+  entries: Entries,
   volume: string,
   { to, home, addr }: PointOptions,
 ): Promise<void> {
@@ -138,7 +139,7 @@ async function entriesAt(
   points: RestorePoints,
   point: Point,
   paths = [""],
-): Promise<Record<"entries" | "parents", Map<string, Uint8Array>>> {
+): Promise<{ entries: Entries; parents: Map<string, Uint8Array> }> {
   const tops = paths.map((path) => joinPath("/", path).replace(/^\/$/, ""));
   const above = tops.flatMap(foldersAbove).filter((path) => !tops.some((top) => isWithin(path, top)));
   const entries = await points.entries(
@@ -152,7 +153,8 @@ async function entriesAt(
   for (const path of above) entries.delete(path);
   const missing = paths.filter((_, i) => !entries.has(tops[i]));
   if (missing.length === 0 || entries.size > 0 && points.problems.size > 0) return { entries, parents };
-  const names = [...(await points.entries(point, [""])).keys()].filter((each) => each.lastIndexOf("/") === 0)
+  const names = (await points.entries(point, [""])).keys().filter((each) => each.lastIndexOf("/") === 0)
+    .toArray()
     .sort();
   const shown = names.slice(0, NAMES_SHOWN).map((name) => name.slice(1)).join(", ") +
     (names.length > NAMES_SHOWN ? ", …" : "");

@@ -7,6 +7,7 @@ import type { Extracted } from "../../services/vaults/points/mod.ts";
 import { homeOf } from "../base/home.ts";
 import { counted } from "../../lib/text/counted.ts";
 import type { ConnectOptions } from "../base/connect.ts";
+import type { Entries } from "../../services/vaults/archive/parts.ts";
 
 export function rightsWarnings({ unknownRights, hasKeptTop }: Extracted, folder: string): string[] {
   return [
@@ -21,7 +22,7 @@ export function rightsWarnings({ unknownRights, hasKeptTop }: Extracted, folder:
 /** Keeps the rights beside a new volume, for the folder that will get its files. Returns warnings. */
 export async function rightsForVolume(
   volume: string,
-  entries: ReadonlyMap<string, Uint8Array>,
+  entries: Entries,
   trust: Trust,
   { home, addr }: ConnectOptions,
 ): Promise<string[]> {
@@ -31,5 +32,5 @@ export async function rightsForVolume(
       "The new volume does not have the owners and ACLs of a backed-up folder: --to FOLDER restores them",
     ];
   }
-  return await saveRights([entries.entries().map(([path, entry]) => ({ path, entry }))], trust, folder);
+  return await saveRights([Iterator.from(entries).map(([path, entry]) => ({ path, entry }))], trust, folder);
 }

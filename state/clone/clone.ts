@@ -36,6 +36,11 @@ import { type Holder, Swarm } from "./swarm.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
 import { setThin } from "../store/thin_rows.ts";
 
+/** Yields each wanted chunk with its bytes, in the same order. The reader may look ahead, to fetch what comes next. */
+export type ReadChunks = (
+  wanted: Iterable<ClonedChunk>,
+) => AsyncIterable<[ClonedChunk, Uint8Array | undefined]>;
+
 /** The connection to the source replica, on which an exchange is open. */
 export interface Source {
   /** The next frames; empty once the connection has ended. Their payloads now belong to the caller. */
@@ -304,9 +309,8 @@ export class Clone implements Disposable {
   }
 
   /** Takes every chunk from `read`. One that it lacks is stored as zeros, which the check marks as absent. */
-  async fill(read: (id: Uint8Array) => Promise<Uint8Array | undefined>): Promise<void> {
-    for (const chunk of this.#chunksFrom(await this.contentsFrom(() => {}))) {
-      const bytes = await read(chunk.id);
+  async fill(read: ReadChunks): Promise<void> {
+    for await (const [chunk, bytes] of read(this.#chunksFrom(await this.contentsFrom(() => {})))) {
       const isSound = bytes?.length === chunk.length;
       this.#putPack({ ...chunk, bytes: isSound ? bytes : new Uint8Array(chunk.length) }, OFFSET_END);
     }

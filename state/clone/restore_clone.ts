@@ -1,12 +1,12 @@
 import type { ContentsChoice } from "../copies/mod.ts";
-import { Clone, type Cloned } from "./clone.ts";
+import { Clone, type Cloned, type ReadChunks } from "./clone.ts";
 import { NineError } from "../../os/mod.ts";
 
 /** The state that a replica once sent to a clone, as it was stored. */
 export interface StoredState {
   /** The head, and then all rows. */
   readonly messages: AsyncIterable<Uint8Array>;
-  chunk(id: Uint8Array): Promise<Uint8Array | undefined>;
+  readonly chunks: ReadChunks;
 }
 
 /**
@@ -15,7 +15,7 @@ export interface StoredState {
  */
 export async function restoreClone(
   folder: string,
-  { messages, chunk }: StoredState,
+  { messages, chunks }: StoredState,
   { keys, isReader, contents, replayedRecords }: {
     readonly replayedRecords?: number;
     readonly contents: ContentsChoice;
@@ -28,6 +28,6 @@ export async function restoreClone(
   clone.replayedRecords = replayedRecords;
   for await (const message of messages) clone.take(message);
   if (!clone.hasAllRows) throw new NineError("EINVAL", "The stored state ends before its last row");
-  if (contents === "whole") await clone.fill(chunk);
+  if (contents === "whole") await clone.fill(chunks);
   return await clone.finish();
 }

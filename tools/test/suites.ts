@@ -158,6 +158,7 @@ const LONG_DATA_SUITES: readonly string[] = [
   "tests/vaults/cache_test.ts",
   "tests/vaults/claims_test.ts",
   "tests/vaults/evicted_files_test.ts",
+  "tests/vaults/fetches_test.ts",
   "tests/vaults/folder_source_test.ts",
   "tests/vaults/guests_test.ts",
   "tests/vaults/identity_test.ts",

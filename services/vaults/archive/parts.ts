@@ -1,4 +1,5 @@
 /** The objects of an archive. A change is `point[8] length[4] path length[4] entry`, little-endian. */
+import { freeNow } from "../../../lib/free_now.ts";
 import { z } from "zod";
 import { isWithin, NineError } from "../../../os/mod.ts";
 import { FixedPacker, FixedUnpacker } from "../../../state/operation/mod.ts";
@@ -7,6 +8,7 @@ import type { Objects } from "../objects/mod.ts";
 
 /** Small enough that the restore of one folder reads little else. */
 const PART_BYTES = 1024 * 1024;
+const SLAB_BYTES = 32 * 1024;
 const POINTS_IN_PART = 2000;
 /** A head has this many characters of a part's lowest and highest paths. */
 const BOUND_LENGTH = 100;
@@ -16,6 +18,17 @@ export interface Change {
   readonly path: string;
   readonly point: number;
   readonly entry: Uint8Array | null;
+}
+
+/** The packed entries of a restore point by their paths: a Map, or a table on the disk. */
+export interface Entries extends Iterable<[string, Uint8Array]> {
+  readonly size: number;
+  get(path: string): Uint8Array | undefined;
+  has(path: string): boolean;
+  set(path: string, entry: Uint8Array): void;
+  delete(path: string): void;
+  keys(): IteratorObject<string>;
+  values(): IteratorObject<Uint8Array>;
 }
 
 export function packChange(into: FixedPacker, { point, path, entry }: Change): FixedPacker {
@@ -110,14 +123,23 @@ export async function readTree(
   tops: readonly string[],
   /** These paths come without the entries below them. */
   singles: readonly string[] = [],
-): Promise<{ entries: Map<string, Uint8Array>; isWhole: boolean }> {
-  const entries = new Map<string, Uint8Array>();
+  entries: Entries = new Map(),
+): Promise<{ entries: Entries; isWhole: boolean }> {
+  // A buffer for each entry would take twice the memory.
+  let slab = new Uint8Array();
+  const copyOf = (entry: Uint8Array) => {
+    if (entry.length > slab.length) slab = new Uint8Array(Math.max(entry.length, SLAB_BYTES));
+    const copy = slab.subarray(0, entry.length);
+    slab = slab.subarray(entry.length);
+    copy.set(entry);
+    return copy;
+  };
   // The changes of one path are stored in the order of their points.
   const apply = (bytes: Uint8Array) => {
     for (const change of unpackChanges(bytes)) {
       if (change.point > point) continue;
       if (!tops.some((top) => isWithin(change.path, top)) && !singles.includes(change.path)) continue;
-      if (change.entry) entries.set(change.path, change.entry.slice());
+      if (change.entry) entries.set(change.path, copyOf(change.entry));
       else entries.delete(change.path);
     }
   };
@@ -129,8 +151,10 @@ export async function readTree(
       continue;
     }
     const bytes = await objects.read(ref);
-    if (bytes) apply(bytes);
-    else isWhole = false;
+    isWhole &&= bytes !== undefined;
+    if (bytes === undefined) continue;
+    apply(bytes);
+    freeNow(bytes.buffer);
   }
   apply(Uint8Array.fromBase64(archive.recentChanges));
   return { entries, isWhole };

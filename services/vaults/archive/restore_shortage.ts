@@ -4,6 +4,7 @@ import type { DiskSpace } from "../../space/disk_space.ts";
 import { EXACT_BYTES, MEDIA } from "../../space/distinct_bytes.ts";
 import { needOn, type Shortage, shortageOf } from "../../space/shortage.ts";
 import { startOf, unpackEntry } from "./entry.ts";
+import type { Entries } from "./parts.ts";
 
 /** Reading a list may fetch its whole pack. The files that are left after this time stay in doubt. */
 const READING_MS = 20_000;
@@ -18,7 +19,7 @@ export interface RestoreTarget {
 
 /** Whether the entries of a restore point would fill a disk. If their sizes say so, their lists of chunks tell for certain. */
 export async function restoreShortage(
-  entries: ReadonlyMap<string, Uint8Array>,
+  entries: Entries,
   read: (id: Uint8Array) => Promise<Uint8Array | undefined>,
   { disk, isVolume, begunBytes }: RestoreTarget,
 ): Promise<Shortage | undefined> {

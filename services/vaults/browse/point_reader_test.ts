@@ -69,7 +69,7 @@ Deno.test("a read fetches only its packs, and fails for as long as one is damage
   const repair = () => Deno.writeFileSync(pack, sealed);
   const away = `${world.root}/away`;
   const faults = [
-    [() => Deno.writeFileSync(pack, sealed.with(99, sealed[99] ^ 1)), repair],
+    [() => Deno.writeFileSync(pack, sealed.map((byte, i) => i % 1000 === 0 ? byte ^ 1 : byte)), repair],
     [() => Deno.removeSync(pack), repair],
     [() => Deno.renameSync(world.folder, away), () => Deno.renameSync(away, world.folder)],
   ];

@@ -56,7 +56,9 @@ async function verifyPacks(vault: OpenVault, idOf: IdOf, checked: ReadonlySet<st
   const open = new OpenPacks(catalog);
   const byName = new Map(catalog.packs.map((pack) => [pack.name, pack]));
   for await (const pack of catalog.listings((name) => !checked.has(name))) {
-    const bytes = await open.read(byName.get(pack.ref.name)!);
-    if (bytes && !hasListedChunks(bytes, pack, idOf)) vault.objects.damage.set(pack.ref.name, "changed");
+    const opened = await open.read(byName.get(pack.ref.name)!);
+    if (opened?.isAuthentic && !hasListedChunks(opened.bytes, pack, idOf)) {
+      vault.objects.damage.set(pack.ref.name, "changed");
+    }
   }
 }

@@ -5,7 +5,7 @@ import { cloningFolder, DATABASE, PACKS, VolumeStore } from "../../../state/volu
 import { concatenate } from "../../../lib/concatenate.ts";
 import { replicaOf } from "./conversation.ts";
 import { runSession } from "./session.ts";
-import { Damaged, type OpenVault } from "../objects/mod.ts";
+import { Damaged, type OpenVault, readInOrder } from "../objects/mod.ts";
 
 export interface Materialized {
   /** Open; the caller closes it. */
@@ -72,7 +72,10 @@ async function cloneCheckpoint(
     }
   }
   const chunks = await vault.chunks();
-  const state = { messages: messages(), chunk: (id: Uint8Array) => chunks.read(id) };
+  const state: Parameters<typeof restoreClone>[1] = {
+    messages: messages(),
+    chunks: (wanted) => readInOrder(chunks, wanted),
+  };
   const floor = new Map(head.floor);
   const records = head.vector.reduce(
     (sum, [author, { number }]) => sum + number - (floor.get(author) ?? 0),

@@ -32,11 +32,9 @@ export interface ReadHost {
 
 /** Answers a replica's requests for absent chunks, and the node's questions, until either ends. It needs no lock. */
 export async function serveReads(job: ReadJob, host: ReadHost): Promise<void> {
-  using catalog = await Catalog.load(
-    new Objects(host.store, job.work),
-    (await host.known()).seen?.catalog ?? [],
-  );
-  const chunks = new StoredChunks(catalog);
+  const { seen: first } = await host.known();
+  using catalog = await Catalog.load(new Objects(host.store, job.work), first?.catalog ?? []);
+  const chunks = new StoredChunks(catalog, () => first?.archive?.chunkKey);
   const identities = job.secrets.map(identityOf);
   const turn = new Serial();
   using talk = await Conversation.begin(host.replica, { do: "fetch", isVault: true });

@@ -31,7 +31,7 @@ export function compressChunk(plain: Uint8Array): Uint8Array | undefined {
   return frame.length <= length * RATIO_MAX ? frame : undefined;
 }
 
-/** Frees a result of `compressChunk`, whose buffer is as large as the plain chunk. Small frames share a pool, which must stay. */
+/** Frees a result of `compressChunk` or an expanded chunk, whose buffer is as large as the plain chunk. Small frames share a pool, which must stay. */
 export function freeFrame({ buffer }: Uint8Array): void {
   if (buffer.byteLength > 2 * Buffer.poolSize) freeNow(new Uint8Array(buffer));
 }

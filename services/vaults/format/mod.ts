@@ -6,5 +6,5 @@
 export { type ChunkLengths, type Pack, packCatalog, unpackCatalog } from "./catalog.ts";
 export { compressChunk, expandChunk, freeFrame } from "./compression.ts";
 export { identityOf, newPaperKey, paperKeyIn, paperRecipient } from "./keys.ts";
-export { seal, sealedLength, unseal } from "./seal.ts";
+export { seal, sealedLength, unseal, unsealAsItIs } from "./seal.ts";
 export { checksumOf, type Opened, openHead, sealHead } from "./sealed_head.ts";

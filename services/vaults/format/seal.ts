@@ -25,20 +25,35 @@ export function seal(bytes: Uint8Array): { readonly ref: Ref; readonly sealed: U
 
 /** Undefined unless these are exactly the bytes that were sealed for the reference. `into` may be `sealed` itself. */
 export function unseal(
-  { key, bytes }: Ref,
+  ref: Ref,
   sealed: Uint8Array,
   into: Uint8Array = new Uint8Array(sealed.length),
 ): Uint8Array | undefined {
-  if (sealed.length !== sealedLength(bytes)) return undefined;
+  if (sealed.length !== sealedLength(ref.bytes)) return undefined;
+  const { bytes, isAuthentic } = unsealAsItIs(ref, sealed, into);
+  return isAuthentic ? bytes : undefined;
+}
+
+/**
+ * Decrypts an object that may be changed or cut short. The cipher is a stream, so a wrong bit spoils only itself. Unless
+ * `isAuthentic` is set, the caller must prove each part that it uses.
+ */
+export function unsealAsItIs(
+  { key, bytes }: Ref,
+  sealed: Uint8Array,
+  into: Uint8Array = sealed,
+): { bytes: Uint8Array; isAuthentic: boolean } {
+  const length = sealedLength(bytes);
   const decipher = createDecipheriv(CIPHER, Uint8Array.fromHex(key), NONCE, { authTagLength: TAG_BYTES });
-  decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
-  transform(decipher, sealed.subarray(0, -TAG_BYTES), into);
+  let isAuthentic = sealed.length === length;
+  if (isAuthentic) decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
+  transform(decipher, sealed.subarray(0, length - TAG_BYTES), into);
   try {
-    decipher.final();
+    if (isAuthentic) decipher.final();
   } catch {
-    return undefined;
+    isAuthentic = false;
   }
-  return into.subarray(0, bytes);
+  return { bytes: into.subarray(0, bytes), isAuthentic };
 }
 
 /** The size of the object that seals so many bytes. */

@@ -1,5 +1,5 @@
 import { ignoreErrno, NineError } from "../../../os/mod.ts";
-import { seal, unseal } from "../format/mod.ts";
+import { seal, unseal, unsealAsItIs } from "../format/mod.ts";
 import { copiesOf, type Ref } from "../head/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
 import { freeNow } from "../../../lib/free_now.ts";
@@ -13,6 +13,12 @@ export type LockedStore = Pick<
   VaultStore,
   "list" | "listSizes" | "get" | "put" | "remove" | "sweep" | "checkHead"
 >;
+
+/** Unless a pack is authentic, each of its chunks must be proved by its id. */
+export interface OpenedPack {
+  readonly bytes: Uint8Array;
+  readonly isAuthentic: boolean;
+}
 
 /** An object that is needed is missing or damaged. */
 export class Damaged extends NineError {
@@ -56,6 +62,27 @@ export class Objects {
       const fetched = await this.#fetch(copy, true);
       if (fetched) return ref.zstd ? expand(fetched.bytes, ref.zstd) : fetched.bytes;
     }
+  }
+
+  /** Undefined if the pack is missing. A changed one is returned too, since most of its chunks may be whole. */
+  async readPack(ref: Ref): Promise<OpenedPack | undefined> {
+    if (this.damage.get(ref.name) === "missing") return undefined;
+    if (ref.name === this.#behind?.name) await this.written();
+    const sealed = await this.store.get(ref.name);
+    const opened = sealed && unsealAsItIs(ref, sealed);
+    if (opened === undefined) this.noteRead(ref.name, "missing");
+    else this.noteRead(ref.name, opened.isAuthentic ? "sound" : "changed");
+    return opened;
+  }
+
+  /** Notes the state in which a read has found an object. */
+  noteRead(name: string, state: "sound" | "missing" | "changed"): void {
+    if (state !== "sound") {
+      this.damage.set(name, state);
+      return;
+    }
+    this.sound.add(name);
+    this.onSound?.(name);
   }
 
   /** Reads an object only to note whether it is sound. */
@@ -156,13 +183,9 @@ export class Objects {
     if (ref.name === this.#behind?.name) await this.written();
     const sealed = await this.store.get(ref.name);
     const bytes = sealed && unseal(ref, sealed, isInPlace ? sealed : undefined);
-    if (bytes === undefined) {
-      this.damage.set(ref.name, sealed === undefined ? "missing" : "changed");
-      return undefined;
-    }
-    this.sound.add(ref.name);
-    this.onSound?.(ref.name);
-    return { bytes, sealed: sealed! };
+    if (sealed === undefined) this.noteRead(ref.name, "missing");
+    else this.noteRead(ref.name, bytes ? "sound" : "changed");
+    return bytes && { bytes, sealed: sealed! };
   }
 
   /** A full disk here must not stop the backup. */

@@ -74,7 +74,7 @@ export class OpenVault implements AsyncDisposable {
 
   chunks(): Promise<StoredChunks> {
     return this.#chunks ??= Catalog.load(this.objects, this.head.catalog).then((catalog) =>
-      new StoredChunks(catalog)
+      new StoredChunks(catalog, () => this.head.archive?.chunkKey)
     );
   }
 

@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
-import { CHUNK_MIN, List } from "../../../state/chunks/mod.ts";
+import { CHUNK_MIN, chunkIds, type IdOf, isSameId, List } from "../../../state/chunks/mod.ts";
 import { compressChunk, expandChunk, freeFrame, type Pack } from "../format/mod.ts";
 import type { Catalog, PackLocation } from "./catalog.ts";
-import { FULL_BYTES } from "./objects.ts";
+import { FULL_BYTES, type OpenedPack } from "./objects.ts";
 import { OpenPacks } from "./open_packs.ts";
 
 /** A pack has at most this many chunks, so that its entry fits a part of the catalog. */
@@ -90,7 +90,10 @@ export class StoredChunks {
   /** The packs on which `has` has relied. */
   readonly used = new Set<string>();
 
-  constructor(readonly catalog: Catalog) {
+  #idOf: IdOf | undefined;
+
+  /** `chunkKey` gives the key of the ids, in hexadecimal. Without one, as before format 3, a changed pack loses all its chunks. */
+  constructor(readonly catalog: Catalog, readonly chunkKey: () => string | undefined) {
     this.#open = new OpenPacks(catalog);
   }
 
@@ -115,14 +118,31 @@ export class StoredChunks {
     return damage.size === 0 ? locations : locations.filter(({ pack }) => !damage.has(pack.name));
   }
 
-  /** Undefined if the vault lacks it, or its packs are damaged. The bytes are valid until the next call. */
+  /** Undefined if the vault lacks it, or has it damaged. The bytes are valid until the next call. */
   async read(id: Uint8Array): Promise<Uint8Array | undefined> {
-    for (const { pack, offset, length, plainLength } of this.placesOf(id)) {
-      const bytes = await this.#open.read(pack);
-      const chunk = bytes && expandChunk(bytes.subarray(offset, offset + length), plainLength);
+    const { damage } = this.catalog.objects;
+    const changed = damage.size === 0
+      ? []
+      : this.catalog.placesOf(id).filter(({ pack }) => damage.get(pack.name) === "changed");
+    for (const place of [...this.placesOf(id), ...changed]) {
+      const chunk = this.chunkIn(await this.#open.read(place.pack), place, id);
       if (chunk) return chunk;
     }
     return this.#waiting(id);
+  }
+
+  /** The chunk at its place in a pack. Its id is a keyed hash, and so proves it even if the pack fails its authentication. */
+  chunkIn(
+    pack: OpenedPack | undefined,
+    { offset, length, plainLength }: PackLocation,
+    id: Uint8Array,
+  ): Uint8Array | undefined {
+    const chunk = pack && expandChunk(pack.bytes.subarray(offset, offset + length), plainLength);
+    if (!chunk || pack.isAuthentic) return chunk;
+    const key = this.chunkKey();
+    if (key === undefined) return undefined;
+    this.#idOf ??= chunkIds(Uint8Array.fromHex(key));
+    return isSameId(this.#idOf(chunk), id) ? chunk : undefined;
   }
 
   /** Keeps a copy of the bytes until `flush`. */

@@ -6,22 +6,23 @@ import { type Entry, isFolder, unpackEntry } from "../archive/entry.ts";
 import { hasContents } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
 import { PART_PREFIX } from "./part_name.ts";
+import type { Entries } from "../archive/parts.ts";
 
 /**
  * Throws unless all that the folder has in the place of these entries is a part of them, as after an interrupted restore. Returns
- * the paths of the files that are there. Merely skipping the files that differ would not do: an old journal beside a newer database
+ * the entries of the files that are there. Merely skipping the files that differ would not do: an old journal beside a newer database
  * destroys that, and an old ref in a newer repository hides its commits.
  */
 export async function checkTarget(
   points: RestorePoints,
-  entries: ReadonlyMap<string, Uint8Array>,
+  entries: Entries,
   { side, folder, signal }: { side: CopySide; folder: string; signal: AbortSignal },
-): Promise<Set<string>> {
+): Promise<Entries> {
   const parents = new Set<string>();
   for (let path of entries.keys()) {
     while (path.includes("/") && !parents.has(path = parentOf(path))) parents.add(path);
   }
-  const present = new Set<string>();
+  const present = await points.newEntries(entries.size);
   for (const folders = [""]; folders.length > 0;) {
     const parent = folders.pop()!;
     for await (const { name } of side.entries(folder + parent)) {
@@ -40,7 +41,7 @@ export async function checkTarget(
       const entry = packed && unpackEntry(packed);
       if (found === undefined) continue;
       if (isFolder(found) && (entry === undefined || isFolder(entry))) folders.push(path);
-      else if (entry && await isEqual(folder + path, found, entry)) present.add(path);
+      else if (entry && await isEqual(folder + path, found, entry)) present.set(path, packed!);
       else throw refusal(`${folder}${path} exists and differs`);
     }
   }

@@ -16,18 +16,22 @@ Deno.test("a restore into a folder", async (t) => {
   await alpha.write("photo", photo);
   await alpha.update();
   const newFolder = () => Deno.makeTempDirSync({ dir: world.root });
-  const extract = (folder: string, onProgress = () => {}): Promise<Extracted> =>
-    reading(
-      world,
-      async (points, all) =>
-        await extractPoint(points, await points.entries(all.at(-1)!, [""]), {
-          side: localSide(),
-          folder,
-          trust: { isForeign: false, hasRights: true, hasOtherWriters: false },
-          signal: new AbortController().signal,
-          onProgress,
-        }),
-    );
+  const extract = (
+    folder: string,
+    onProgress = () => {},
+    before = async (_points) => {},
+  ): Promise<Extracted> =>
+    reading(world, async (points, all) => {
+      const entries = await points.entries(all.at(-1)!, [""]);
+      await before(points);
+      return await extractPoint(points, entries, {
+        side: localSide(),
+        folder,
+        trust: { isForeign: false, hasRights: true, hasOtherWriters: false },
+        signal: new AbortController().signal,
+        onProgress,
+      });
+    });
 
   await t.step(
     "writes nothing beside a file that differs, or beside another database's journal",
@@ -65,10 +69,9 @@ Deno.test("a restore into a folder", async (t) => {
   });
 
   await t.step("does not take an unplugged disk for lost data", async () => {
-    let isPlugged = true;
-    const { failures } = await extract(newFolder(), () => {
-      if (isPlugged) renameSync(world.folder, `${world.folder}-away`);
-      isPlugged = false;
+    const { failures } = await extract(newFolder(), undefined, async (points) => {
+      await points.vault.chunks();
+      renameSync(world.folder, `${world.folder}-away`);
     });
     assert.match(failures[0].reason, /mount its disk/);
   });

@@ -2,7 +2,7 @@ import { COMPANIONS, splitCompanion } from "../../../state/store/sqlite_files.ts
 import { isGrowing, unpackEntry } from "../archive/entry.ts";
 import { hasAllChunks } from "../archive/has_all_chunks.ts";
 import { lastComplete, type Version, versionsIn } from "../archive/last_complete.ts";
-import { readChanges } from "../archive/parts.ts";
+import { type Entries, readChanges } from "../archive/parts.ts";
 import type { Point } from "../head/mod.ts";
 import type { RestorePoints } from "./restore_points.ts";
 
@@ -23,7 +23,7 @@ export async function incompleteFiles(
   points: RestorePoints,
   all: readonly Point[],
   point: Point,
-  entries: ReadonlyMap<string, Uint8Array>,
+  entries: Entries,
 ): Promise<IncompleteFile[]> {
   const { head, vault } = points;
   if (head.archive === undefined) return [];

@@ -1,10 +1,14 @@
 import { isWithin, NineError } from "../../../os/mod.ts";
 import { chunkIds, type IdOf, isSameId } from "../../../state/chunks/mod.ts";
 import type { ArchiveTable, ReplicaTree } from "../archive/mod.ts";
-import { type Change, readPoints, readTree } from "../archive/parts.ts";
+import { type Change, type Entries, readPoints, readTree } from "../archive/parts.ts";
 import type { Head, Point } from "../head/mod.ts";
 import { findHead, type LockedStore, Objects, OpenVault } from "../objects/mod.ts";
+import { EntryTable } from "./entry_table.ts";
+import { KeptObjects } from "./kept_objects.ts";
 
+/** More entries of a point are kept on the disk. */
+const ENTRIES_IN_MEMORY = 150_000;
 /** The index of a larger catalog is built on the disk. */
 const CATALOG_BYTES_IN_MEMORY = 32 * 1024 * 1024;
 
@@ -13,6 +17,8 @@ export class RestorePoints implements AsyncDisposable {
   readonly #stack = new AsyncDisposableStack();
   #recovered: { readonly table: ArchiveTable; readonly tree: ReplicaTree } | undefined;
   #idOf: IdOf | undefined;
+  /** The key of the chunks' ids, once `list` has run. */
+  chunkKey: Uint8Array = new Uint8Array();
   /** Why an answer may be incomplete. */
   readonly problems = new Set<string>();
 
@@ -39,10 +45,16 @@ export class RestorePoints implements AsyncDisposable {
   /** As `open`, for a head that the caller has found. */
   static async at(store: LockedStore, head: Head, scratch: () => Promise<string>): Promise<RestorePoints> {
     const isLarge = head.catalog.reduce((sum, { bytes }) => sum + bytes, 0) > CATALOG_BYTES_IN_MEMORY;
-    return new RestorePoints(
-      new OpenVault(new Objects(store, isLarge ? await scratch() : undefined), head),
-      scratch,
-    );
+    const kept = new KeptObjects(store, scratch);
+    const reading: LockedStore = {
+      list: (group) => store.list(group),
+      get: (name) => kept.get(name),
+      put: (name, bytes) => store.put(name, bytes),
+      remove: (name) => store.remove(name),
+    };
+    const objects = new Objects(reading, isLarge ? await scratch() : undefined);
+    objects.onSound = (name) => kept.noteSound(name);
+    return new RestorePoints(new OpenVault(objects, head), scratch);
   }
 
   get head(): Head {
@@ -53,7 +65,7 @@ export class RestorePoints implements AsyncDisposable {
   async list(): Promise<Point[]> {
     const { archive } = this.head;
     if (archive === undefined) return (await this.#recover()).points();
-    this.#idOf = chunkIds(Uint8Array.fromHex(archive.chunkKey));
+    this.#idOf = chunkIds(this.chunkKey = Uint8Array.fromHex(archive.chunkKey));
     const { points, isWhole } = await readPoints(this.vault.objects, archive);
     if (!isWhole) this.problems.add("The vault has lost a part of the list of restore points");
     return points;
@@ -69,9 +81,9 @@ export class RestorePoints implements AsyncDisposable {
     point: Point,
     tops: readonly string[],
     singles: readonly string[] = [],
-  ): Promise<Map<string, Uint8Array>> {
+  ): Promise<Entries> {
+    const entries = await this.newEntries(point.files);
     if (this.#recovered) {
-      const entries = new Map<string, Uint8Array>();
       for (const { path, entry } of this.#recovered.table.changes(0, point.number)) {
         if (entry && (tops.some((top) => isWithin(path, top)) || singles.includes(path))) {
           entries.set(path, entry);
@@ -79,12 +91,13 @@ export class RestorePoints implements AsyncDisposable {
       }
       return entries;
     }
-    const { entries, isWhole } = await readTree(
+    const { isWhole } = await readTree(
       this.vault.objects,
       this.head.archive!,
       point.number,
       tops,
       singles,
+      entries,
     );
     if (!isWhole || point.isIncomplete) {
       this.problems.add(
@@ -92,6 +105,11 @@ export class RestorePoints implements AsyncDisposable {
       );
     }
     return entries;
+  }
+
+  /** An empty table for about so many entries, which lasts as long as this object. */
+  async newEntries(count: number): Promise<Entries> {
+    return count > ENTRIES_IN_MEMORY ? this.#stack.use(new EntryTable(await this.scratch())) : new Map();
   }
 
   /** Undefined if the vault lacks it, or has it damaged. The bytes are valid until the next call. */
@@ -120,7 +138,7 @@ export class RestorePoints implements AsyncDisposable {
     const { tree, problem } = this.#stack.use(await recoverPoints(this.vault, table, `${scratch}/volume`));
     if (problem) this.problems.add(`Later changes are missing: ${problem}`);
     this.#recovered = { table, tree };
-    this.#idOf = chunkIds(tree.chunkKey);
+    this.#idOf = chunkIds(this.chunkKey = tree.chunkKey);
     return table;
   }
 }
