@@ -1,14 +1,9 @@
+import { headOf, momentWithJournal } from "./journal_moment.ts";
 import { historyOf } from "../history/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 import { ESSENTIAL, SCRATCH, splitGitPath, STATE } from "../../../lib/git_layout.ts";
 import { Errno, errnoOf, ignoreErrno, isWithin } from "../../../os/mod.ts";
-import {
-  COMPANIONS,
-  HEAD_BYTES,
-  isHot,
-  journalModeOf,
-  splitCompanion,
-} from "../../../state/store/sqlite_files.ts";
+import { COMPANIONS, isHot, journalModeOf, splitCompanion } from "../../../state/store/sqlite_files.ts";
 import { Refusal } from "../../../lib/refusal.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { compareEntries, isEqual, isSameVersion } from "./compare.ts";
@@ -84,7 +79,7 @@ export async function withMoment(
 ): Promise<Source> {
   const version = await files.stat(path);
   const moment = await lastMoment(files, past, (info) => isSameVersion(info, version));
-  if (moment !== undefined) return sourceAt(past, moment);
+  if (moment !== undefined) return sourceAt(past, await momentWithJournal(files, past, moment));
   // The restore itself reports contents that cannot be read.
   const head = await headOf(files, path).catch(() => undefined);
   if (head && journalModeOf(head) === "rollback") {
@@ -226,8 +221,17 @@ export async function removedFrom(files: Files, past: Past, notices: Notices): P
         false, (thrown) =>
         errnoOf(thrown) === Errno.ENOENT) &&
         await databaseOf(files, source.path, formerBelow) === undefined;
-      changes.set(below, isWanted ? { action: "create", below, source, formerBelow } : undefined);
-      if (!isWanted) {
+      if (isWanted) {
+        const { name } = await momentWithJournal(files, pastBelow(past, formerBelow), {
+          ...before,
+          inside: before.inside + formerBelow,
+        });
+        const moment = past.moments.find((one) =>
+          one.name === name
+        )!;
+        changes.set(below, { action: "create", below, source: sourceAt(past, moment), formerBelow });
+      } else {
+        changes.set(below, undefined);
         await warnIfNameIsTaken(files, past.path + below, source.path + formerBelow, notices);
       }
     }
@@ -309,10 +313,4 @@ export async function databaseOf(files: Files, root: string, below: string): Pro
   const head = await headOf(files, root + database);
   const journal = await headOf(files, root + below);
   return head && (journalModeOf(head) || journal && isHot(journal)) ? database : undefined;
-}
-
-async function headOf(files: Files, path: string): Promise<Uint8Array | undefined> {
-  if ((await lstat(files, path))?.type !== "file") return undefined;
-  await using file = await files.tree.open(path);
-  return await file.readBytes(0, HEAD_BYTES);
 }
