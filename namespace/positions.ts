@@ -64,17 +64,20 @@ export class Positions {
   }
 
   /**
-   * The rule that keeps a file from the visitors of a share link, if the scopes are a link's. A rule that also covers the
+   * The rule that keeps a file from the visitors of a share link, if the scopes are a link's. A rule's path that also covers the
    * linked path does not count, since the link's maker has named that path.
    */
   denialInLink(scopes: readonly Scope[], node: Node, name?: string): Rule | undefined {
     const policy = this.#policy;
     const link = scopes.find(({ isPublic }) => isPublic);
     if (!policy || !link) return undefined;
-    return this.of(node, name)!.rules.find((rule) =>
-      rule.effect === "deny" && governs(rule, "read") && concerns(rule, VISITOR, policy.roles) &&
-      !policy.at(this.aliases.ofPath(namesOf(link.path))).rules.includes(rule)
-    );
+    const denies = (rule: Rule) =>
+      rule.effect === "deny" && governs(rule, "read") && concerns(rule, VISITOR, policy.roles);
+    // Each path of a rule ends in a branch of its own.
+    const denying = this.of(node, name)!.branches.filter(({ ending }) => ending.some(denies));
+    if (denying.length === 0) return undefined;
+    const { branches } = policy.at(this.aliases.ofPath(namesOf(link.path)));
+    return denying.find((branch) => !branches.includes(branch))?.ending.find(denies);
   }
 
   /** Other copies and other programs rename files unseen, so the names are compared each time. */

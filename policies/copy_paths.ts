@@ -15,8 +15,9 @@ export interface FolderView {
 }
 
 /**
- * The rule with the globs that name its files in the other views of their folders. It gets none for a view that it would cover
- * wholly: that folder was served or synced by name, and a rule that closes a backup of the home must not close it.
+ * The rule with the globs that name its files in the other views of their folders. It covers all of another view only if it names
+ * that very folder, or a part of its own view around it. So a rule that closes a backup of the home, or all of `/vol`, does not close
+ * a project that is served from the home.
  */
 export function withCopyPaths(
   rule: Rule,
@@ -28,13 +29,21 @@ export function withCopyPaths(
   for (const glob of rule.paths) {
     const stem = stemOf(glob);
     const rest = splitPath(glob).slice(stem.length);
-    const globs = aliases(stem).map((names) => [...names.map(escaped), ...rest]);
+    const stems = aliases(stem);
+    const globs = stems.map((names) => [...names.map(escaped), ...rest]);
     for (const source of views) {
+      /** How far below the top of this view the glob begins; negative if it begins elsewhere. */
+      const depth = Math.max(
+        -1,
+        ...stems.filter((names) => source.tree.every((name, i) => name === names[i]))
+          .map((names) => names.length - source.tree.length),
+      );
       const onDisk = globs.flatMap((parts) => partsBelow(parts, source.tree))
         .map((parts) => [...source.disk.map(escaped), ...parts]);
       for (const target of views.filter((view) => isCopy(source, view))) {
         const inside = onDisk.flatMap((parts) => partsBelow(parts, target.disk));
-        if (inside.some((parts) => parts.every((part) => part === "**"))) continue;
+        const isNamed = depth > 0 || depth === 0 && source.disk.length === target.disk.length;
+        if (!isNamed && inside.some((parts) => parts.every((part) => part === "**"))) continue;
         for (const parts of inside) found.add(`/${[...target.tree.map(escaped), ...parts].join("/")}`);
       }
     }

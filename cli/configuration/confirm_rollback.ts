@@ -11,14 +11,21 @@ import {
   startingConfig,
   textOf,
 } from "../../node/config/mod.ts";
-import { ignoreErrno, ignoreErrnoSync } from "../../os/mod.ts";
+import { isInMesh } from "../../node/home/mod.ts";
+import { ignoreErrno, ignoreErrnoSync, isWithin } from "../../os/mod.ts";
+import type { FolderEntry } from "../../services/folders/settings.ts";
 import { note, visible } from "../base/output.ts";
 import { confirmed } from "../base/terminal/confirmed.ts";
 
 const NUMBER = z.int().positive();
 const STATUS = z.object({ trial: z.object({ back: NUMBER }).optional() });
 const GENERATIONS = z.array(z.object({ parent: NUMBER.optional(), isCurrent: z.boolean().optional() }));
-const MESH_STATUS = z.object({ overruledShares: z.array(z.object({ volume: z.string() })).default([]) });
+const MESH_STATUS = z.object({
+  overruledShares: z.array(z.object({ volume: z.string() })).default([]),
+  volumes: z.array(z.object({ here: z.object({ at: z.array(z.string()) }).optional() })).default([]),
+});
+
+type WithFolders = Config & { readonly folders?: readonly FolderEntry[] };
 
 interface Return {
   readonly generation: number;
@@ -63,16 +70,29 @@ async function onNode(
   if (text === undefined) return undefined;
   const earlier = parseConfig(text, `generation ${generation}`, keys);
   const now = parseConfig(await read("running.yaml"), "lux9.yaml", keys);
-  const rights = new Set([...restoredRights(now, earlier, home), ...await overruledShares(earlier, tree)]);
+  const mesh = MESH_STATUS.parse(
+    JSON.parse(await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json")) ?? "{}"),
+  );
+  // An admin's command restricts a share without changing this node's file, and a rollback puts the entry in force again.
+  const overruled =
+    earlier.shares?.filter(({ volume }) => mesh.overruledShares.some((one) => one.volume === volume)) ?? [];
+  const rights = new Set([
+    ...restoredRights(now, earlier, home),
+    ...overruled.map(shareLine),
+    ...resumedFolders(now, earlier, mesh.volumes.flatMap(({ here }) => here?.at ?? [])),
+  ]);
   return { generation, rights: [...rights] };
 }
 
-/** An admin's command restricts a share without changing this node's file, and a rollback puts the entry in force again. */
-async function overruledShares({ shares = [] }: Config, tree: Tree): Promise<string[]> {
-  if (shares.length === 0) return [];
-  const text = await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json"));
-  const { overruledShares } = MESH_STATUS.parse(JSON.parse(text ?? "{}"));
-  return shares.filter(({ volume }) => overruledShares.some((one) => one.volume === volume)).map(shareLine);
+/** A folder that sends again gives its newer files to the nodes that have its path, by an export or in one of the `shared` volumes. */
+function resumedFolders(now: WithFolders, earlier: WithFolders, shared: readonly string[]): string[] {
+  const sending = ({ folders = [] }: WithFolders) =>
+    folders.filter(({ direction }) => direction !== "receive-only");
+  const open = [...shared, ...earlier.export?.map(({ path }) => path) ?? []];
+  return sending(earlier)
+    .filter(({ folder, path }) => !sending(now).some((one) => one.folder === folder && one.path === path))
+    .filter(({ path }) => open.some((top) => isWithin(path, top) || isWithin(top, path)))
+    .map(({ folder, path }) => `folders: other nodes get the files of ${folder} again, at ${path}`);
 }
 
 function inHome(wanted: number | undefined, home: string, keys: ConfigKeys): Return | undefined {
@@ -90,5 +110,8 @@ function inHome(wanted: number | undefined, home: string, keys: ConfigKeys): Ret
   const generation = wanted ?? trial?.back ?? (isEdited ? current : generations.find(current)?.parent);
   if (generation === undefined || generation === trial?.back) return undefined;
   const now = starting ?? last ?? parseConfig("", "lux9.yaml", keys);
-  return { generation, rights: restoredRights(now, parse(generation), home) };
+  const earlier = parse(generation);
+  // Only a running node knows which of its volumes are shared.
+  const folders = resumedFolders(now, earlier, isInMesh(home) ? ["/"] : []);
+  return { generation, rights: [...restoredRights(now, earlier, home), ...folders] };
 }

@@ -16,6 +16,11 @@ export async function runCommand(
   const name = line.at(0);
   switch (line.verb) {
     case "invite":
+      // A replacement takes the place of a node that has the files already.
+      if (!line.has("replaces")) {
+        const only = line.option("only");
+        await volumes.checkInvitation(line.option("role") ?? "member", only && volumes.find(only).id);
+      }
       return invite(line, mesh, volumes);
     case "revoke":
       return revoke(name, mesh, volumes, signerOf(line));

@@ -122,11 +122,15 @@ export class NodePolicies {
     );
   }
 
-  /** The rule, extended over the copies that these folders make of its files. */
-  withCopyPaths(rule: Rule, folders: readonly SyncedFolder[] = this.#folders): Rule {
+  /** The rule, extended over the copies that these folders make of its files. The served folders at `unmounted` do not count. */
+  withCopyPaths(
+    rule: Rule,
+    folders: readonly SyncedFolder[] = this.#folders,
+    unmounted: readonly string[] = [],
+  ): Rule {
     if (folders.length === 0) return rule;
     const { aliases } = this.namespace;
-    const served = aliases.mountsOf(MACHINE_STORE)
+    const served = aliases.mountsOf(MACHINE_STORE).filter(({ point }) => !unmounted.includes(pathOf(point)))
       .map(({ point, root }): FolderView => ({ tree: point, disk: root, kind: "served" }));
     const synced = folders.map(({ folder, path, sends }): FolderView => ({
       tree: namesOf(path),

@@ -7,9 +7,11 @@ import {
   may,
   Policy,
   type Rule,
+  sampleOf,
   stemOf,
   type Subject,
 } from "../../policies/mod.ts";
+import { isWithin } from "../../os/mod.ts";
 import type { NodePolicies, SyncedFolder } from "./node_policies.ts";
 
 /** The access of other members to a volume, by their names. */
@@ -102,6 +104,45 @@ export async function checkFoldersKeepDenials(
       for (const [volume, accesses] of policies.mesh.shared) {
         const { path, named } = replicasBeside(policies, policy, denial, volume, accesses);
         if (named.length > 0) throw undoes("Syncing this folder", denial, named, volume, path);
+      }
+    }
+  }
+}
+
+/** Throws EPERM if files would lose a denial that holds for them only because their folder is both served and synced. */
+export async function checkCopiesStayDenied(
+  policies: NodePolicies,
+  folders: readonly SyncedFolder[],
+  unmounted: readonly string[],
+  exists: (path: string) => Promise<boolean>,
+): Promise<void> {
+  for (const rule of policies.compile(policies.local).rules) {
+    const next = new Policy([policies.withCopyPaths({ ...rule, copyPaths: [] }, folders, unmounted)]);
+    for (const glob of rule.copyPaths ?? []) {
+      const stem = pathOf(stemOf(glob));
+      if (next.at(policies.namespace.aliases.ofPath(sampleOf(glob))).rules.length > 0) continue;
+      if (unmounted.some((at) => isWithin(stem, at)) || !await exists(stem)) continue;
+      throw new NineError(
+        "EPERM",
+        `This change would end a denial. ${rule.place} holds at ${glob} only while its folder is both served and synced: ` +
+          "first add that path to the rule, or remove the rule",
+      );
+    }
+  }
+}
+
+/** Throws EPERM if a node that is invited with this role would get round a denial. `accesses` has its access to each volume. */
+export async function checkNewcomer(policies: NodePolicies, role: string, accesses: Accesses): Promise<void> {
+  const name = "the invited node";
+  const { rules, roles } = policies.compile(policies.local);
+  const policy = new Policy(rules, new Map(roles).set(name, role));
+  for (const denial of (await Promise.all(rules.map((rule) => denialsOf(policies, rule)))).flat()) {
+    for (const [volume, access] of accesses) {
+      const all = new Map(policies.mesh.shared.get(volume)).set(name, access);
+      const { path, named } = replicasBeside(policies, policy, denial, volume, all);
+      // A denial that others get round already fails the node's check, and stops no further node.
+      if (named.length === 1 && named[0] === name) {
+        throw undoes("This invitation", denial, named, volume, path);
       }
     }
   }

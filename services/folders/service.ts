@@ -1,7 +1,7 @@
 import type { RequestContext } from "../../9p/mod.ts";
 import type { FolderSpec, RightsCursor, RunningFolder } from "./sync/mod.ts";
 import type { NodeFoldersOptions } from "./options.ts";
-import { exists } from "../../os/mod.ts";
+import { exists, ignoreErrno } from "../../os/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import { refusal } from "../../node/config/mod.ts";
 import { type FolderEntry, FOLDERS } from "./settings.ts";
@@ -18,7 +18,7 @@ import type { AwaitedChanges } from "./folder_handover.ts";
 import type { NestedFolder } from "./nested_folders.ts";
 import type { BackedUpFolder } from "./folder_reports.ts";
 import type { SyncedFolder } from "../../node/policies/node_policies.ts";
-import { checkFoldersKeepDenials } from "../../node/policies/replicas_beside.ts";
+import { checkCopiesStayDenied, checkFoldersKeepDenials } from "../../node/policies/replicas_beside.ts";
 import { splitLines } from "../../lib/text/words.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
@@ -74,6 +74,21 @@ export const folders = declareService({
       if (folders.length === 0 && !all.isUsed && !hasIndex(home)) return;
       const running = await all.get();
       if (!isStopped) await running.declare(declared);
+    }
+
+    async function checkDenials(next: typeof node.config): Promise<void> {
+      if (node.policies.policy.rules.length === 0) return;
+      const synced = await syncedFolders(next.folders ?? []);
+      await checkFoldersKeepDenials(node.policies, synced);
+      const unmounted = node.config.mounts
+        .filter((mount) =>
+          "host" in mount &&
+          !next.mounts.some((one) => one.at === mount.at && "host" in one && one.host === mount.host)
+        )
+        .map(({ at }) => at);
+      const isThere = async (path: string) =>
+        await ignoreErrno(["ENOENT", "ENOTDIR"], namespace.walkPath(path, call)) !== undefined;
+      await checkCopiesStayDenied(node.policies, synced, unmounted, isThere);
     }
 
     /** The files name the machine's folders, and a line makes the node write to one. */
@@ -173,7 +188,8 @@ export const folders = declareService({
             throw refusal(next, ["folders", i], thrown);
           }
         }
-        await checkFoldersKeepDenials(node.policies, await syncedFolders(entries));
+        // The end of a trial restores everything.
+        if (!configuration.status().trial) await checkDenials(next);
         const warnings = await all.value?.removalWarnings(entries, declared) ?? [];
         return listChanges("folders", declared.map(describe), entries.map(describe), [
           "sync",

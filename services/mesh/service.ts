@@ -1,6 +1,6 @@
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { MeshVolumes, VolumeHost } from "../../mesh/replication/shares/mod.ts";
-import { Subscribers } from "../../os/mod.ts";
+import { NineError, Subscribers } from "../../os/mod.ts";
 import { type Change, type Config, KEYS } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { loadMesh } from "./load_mesh.ts";
@@ -156,6 +156,14 @@ function shareChanges(
           : `stop declaring ${volume}`,
       }];
     }
+    const refusal = declared?.guestRefusal(after);
+    // A guest whom the entry has named all along may have lost the volume by a command, and must block no other edit.
+    if (refusal && !(before && declared?.guestRefusal(before) === refusal)) {
+      throw new NineError("EINVAL", refusal);
+    }
+    const guests = declared?.guestsOf(after).filter((name) =>
+      !after.with?.includes(name) && !(after.with && before?.with?.includes(name))
+    ) ?? [];
     const terms = `${after.readOnly ? ", read-only" : ""}${
       after.require ? `, require ${after.require}` : ""
     }`;
@@ -163,6 +171,7 @@ function shareChanges(
       key,
       action: before ? "change" : "add",
       text: `share ${volume} with ${after.with?.join(", ") ?? "all members"}${terms}` +
+        (guests.length > 0 ? `; guests keep it: ${guests.join(", ")}` : "") +
         (isOverruled ? "; this undoes a later command, and grants again what that withdrew" : ""),
     }];
   });

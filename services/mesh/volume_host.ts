@@ -13,7 +13,7 @@ import {
 import { checkVolumeName, keyFileOf, volumeFolder } from "../../node/home/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
 import type { Volumes } from "../volumes/volumes.ts";
-import { shareCheck } from "../../node/policies/replicas_beside.ts";
+import { checkNewcomer, shareCheck } from "../../node/policies/replicas_beside.ts";
 
 /** The part of the service `volumes` that the mesh uses. */
 export interface MountedVolumes extends Pick<VolumeHost, "placesOf" | "drop"> {
@@ -91,6 +91,7 @@ export function volumeHost(
     },
     maySync: (node, name) => policies.maySync(node, name),
     holderOf: (written) => policies.holderOf(written),
+    checkNewcomer: (role, accesses) => checkNewcomer(policies, role, accesses),
     shareCheck: () => shareCheck(policies),
     setMesh: (facts) => policies.setMesh(facts),
   };

@@ -123,6 +123,16 @@ Deno.test("lux9 plan, apply, rollback and serve on a running node", async (t) =>
     await ok("rollback", "--home", home);
   });
 
+  await t.step("so it does for a folder that would send to other nodes again", async () => {
+    const exported = "export: [{path: /data, to: [beta]}]\n";
+    const synced = `${exported}folders: [{folder: ${home}-folder, path: /data/folder, paused: true}]\n`;
+    for (const contents of [synced, exported]) await write(`apply bytes=${contents.length}`, contents);
+    const { code, err } = await lux9("rollback", "--home", home);
+    assert.match(err, /other nodes get the files of .*-folder again.*pass --yes/s);
+    assert.deepEqual([code, written()], [2, exported]);
+    await write("apply bytes=10", "# nothing\n");
+  });
+
   await t.step("a request that is wrong or incomplete changes nothing", async () => {
     for (
       const line of [

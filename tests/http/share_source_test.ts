@@ -30,7 +30,7 @@ Deno.test("a share link shows only what its maker shared", async (t) => {
     const link = await share("/data/ruled");
     for (const name of ["quote", "made"]) assert.equal(await expect(200, visit(link + name)), "text\n");
     const rules = [
-      { deny: "read", who: "none", path: ["/data/ruled/tax", "/data/ruled/made"] },
+      { deny: "read", who: "none", path: ["/data/ruled", "/data/ruled/tax", "/data/ruled/made"] },
       { deny: "all", who: "everyone", path: "/**/diary" },
       { deny: "read", who: "everyone", except: "none", path: "/data/ruled/staff" },
       // The maker has named the folder itself.

@@ -10,6 +10,7 @@ import { testUsers } from "../../node/users/testing/test_users.ts";
 /** A node in this process, with the users ann and bob (staff), eve, none, and the peer node:beta. */
 export interface RuledNode extends AsyncDisposable {
   readonly home: string;
+  readonly config: ReturnType<typeof parseConfig>;
   readonly address: Address;
   readonly owner: Tree;
   readonly policies: NodePolicies;
@@ -55,6 +56,7 @@ export async function ruledNode(
   const kept = stack.move();
   return {
     home,
+    config,
     address,
     owner,
     policies: tree.policies,

@@ -1,7 +1,8 @@
 /** A denial holds for a folder's files at both paths, if the folder is served and also synced. */
 import assert from "node:assert/strict";
 import { order } from "../../faces/client/control/mod.ts";
-import { shareCheck } from "../../node/policies/replicas_beside.ts";
+import { checkNewcomer, shareCheck } from "../../node/policies/replicas_beside.ts";
+import { guestRole } from "../../policies/mod.ts";
 import { meshOf, outcome, ruledNode, tempFolder } from "./ruled_node.ts";
 
 Deno.test("a denial follows its files between a served and a synced folder", async (t) => {
@@ -51,6 +52,21 @@ Deno.test("a denial follows its files between a served and a synced folder", asy
     }
   });
 
+  await t.step("also for all of the folder, if the rule names it", async () => {
+    await deny(served.replace(/[[\]*]/g, "\\$&"));
+    assert.deepEqual(await readable(), []);
+  });
+
+  await t.step("the folder cannot stop syncing while a denial relies on that", async () => {
+    await deny(`${servedGlob}/tax`);
+    await assert.rejects(
+      order(node.owner, ["rm", folder], "/folders.ctl"),
+      /holds at \/data\/w\/tax only while/,
+    );
+    await deny([`${servedGlob}/tax`, "/data/w/tax"]);
+    await node.services.verify({ ...node.config, folders: [] });
+  });
+
   await t.step("also when the folder is bound later", async () => {
     await deny("/data/w/tax");
     await order(node.owner, ["bind", served, "/later"], "/ctl");
@@ -88,4 +104,16 @@ Deno.test("a denial follows its files between a served and a synced folder", asy
       await add("receive-only");
     },
   );
+});
+
+Deno.test("an invitation that would undo a denial for its role is refused", async () => {
+  await using node = await ruledNode("mounts: [{ at: /own, mem: {} }]");
+  node.policies.setMesh(meshOf({ beta: "member" }, { data: { beta: "write" } }));
+  await node.rule({ deny: "read", who: "role:reader", path: "/data/tax" });
+  const invite = (role, volume) => checkNewcomer(node.policies, role, new Map([[volume, "read"]]));
+  for (const role of ["reader", guestRole("reader")]) {
+    await assert.rejects(invite(role, "data"), /This invitation would undo/);
+  }
+  await invite("member", "data");
+  await invite("reader", "other");
 });

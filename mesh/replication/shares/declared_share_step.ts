@@ -30,7 +30,7 @@ export interface ShareFacts {
   readonly held?: SharedVolume;
   /** The entry was just edited or explicitly applied, so it is the user's latest decision. */
   readonly isNew: boolean;
-  /** The nodes of `with` that had not joined when the entry was applied. Absent if this home has no record of that. */
+  /** The nodes of `with` that had not joined when the entry was applied, or were guests. Absent if this home has no record of that. */
   readonly awaited?: readonly string[];
   /** The last operation with which this node changed the share by itself. */
   readonly automatic?: string;
@@ -180,10 +180,15 @@ function termsWithoutRegrant(
   };
 }
 
-/** The entry with the current names of those of its nodes that are members. Guests come by invitation, and stay. */
-function presentTerms({ kept, declared, held, memberOf }: ShareFacts): Share {
-  const guests = kept.members.filter((member) => member.only && held && accessTo(held, member));
-  const members = declared.with?.flatMap((name) => memberOf(name) ?? []).concat(guests);
+/** The entry with the current names of those of its nodes that are members. Guests come by invitation, and stay, unless an edit removes their names. */
+function presentTerms({ kept, declared, held, memberOf, isNew, awaited }: ShareFacts): Share {
+  const isRemoved = ({ name }: Member) => isNew && awaited?.includes(name) && !declared.with?.includes(name);
+  const guests = kept.members.filter((member) =>
+    member.only && held && accessTo(held, member) && !isRemoved(member)
+  );
+  const members = declared.with?.flatMap((name) => memberOf(name) ?? []).filter(({ only }) => !only).concat(
+    guests,
+  );
   return { ...declared, with: members?.map(({ name }) => name) };
 }
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { Serial } from "../../../lib/async/serial.ts";
 import { reasonOf } from "../../../os/mod.ts";
-import { type Member, type SharedVolume, unsharing } from "../../membership/mod.ts";
+import { accessTo, type Member, type SharedVolume, unsharing } from "../../membership/mod.ts";
 import type { LocalSettings, RunningMesh } from "../../runtime/mod.ts";
 import { changesOf } from "./declared_share_history.ts";
 import { nextShareStep, type Share, type ShareStep, termsText } from "./declared_share_step.ts";
@@ -78,6 +78,26 @@ export class DeclaredShares {
       settings.declared?.find((one) => one.volume === volume)?.endsWithEntry === true;
   }
 
+  /** Why the entry cannot be made true, if it names a guest that lacks the volume. Only a command lists the history that a guest would get. */
+  guestRefusal(share: Share): string | undefined {
+    const kept = this.guestsOf(share);
+    const name = share.with?.find((name) => this.#guestCalled(name) && !kept.includes(name));
+    return name &&
+      `${name} is a guest, whom lux9.yaml cannot add: name it in lux9 share ${share.volume} --with`;
+  }
+
+  /** The guests that have the entry's volume now. */
+  guestsOf(share: Share): string[] {
+    const held = this.#held(share);
+    return this.#options.mesh().kept.members.filter((one) => one.only && held && accessTo(held, one)).map((
+      { name },
+    ) => name);
+  }
+
+  #guestCalled(name: string): boolean {
+    return this.#options.mesh().kept.members.some((one) => one.only && one.name === name);
+  }
+
   /** Call when a command has taken the share over, before its entry is removed: that removal ends nothing. */
   release(volume: string): void {
     this.#entries.delete(volume);
@@ -150,8 +170,11 @@ export class DeclaredShares {
       entry.reason = step.reason;
       return;
     }
-    const missing = share.with?.filter((name) => !this.#memberOf(name)) ?? [];
-    entry.reason = missing.length > 0 ? `the mesh has no member ${missing.join(", ")}` : undefined;
+    const missing = share.with?.filter((name) => !this.#memberOf(name) || this.#guestCalled(name)) ?? [];
+    const unknown = missing.filter((name) => !this.#guestCalled(name));
+    entry.reason = unknown.length > 0
+      ? `the mesh has no member ${unknown.join(", ")}`
+      : this.guestRefusal(share);
     this.#record(entry, missing);
   }
 

@@ -168,3 +168,19 @@ Deno.test("DeclaredShares: a share outlasts a stop, an entry that a command remo
   await node.create().set([], "start");
   assert.ok(node.shared);
 });
+
+Deno.test("DeclaredShares: a guest stays until an edit removes its name, and no entry adds it", async () => {
+  const node = new Sharer();
+  const shares = await node.start({ volume: "notes", with: ["beta"] });
+  joinedAt(node.kept, "aunt", "relay", { share: node.shared!.id, mayWrite: false });
+  async function edit(...names: string[]): Promise<string> {
+    await shares.set([{ volume: "notes", with: names }], "explicit");
+    return node.nodes.split(",").sort().join();
+  }
+  assert.equal(await edit("beta", "guest"), "aunt,beta,guest");
+  assert.equal(await edit("beta", "aunt"), "aunt,beta");
+  assert.deepEqual(shares.waiting, []);
+  assert.equal(await edit("beta"), "beta");
+  assert.equal(await edit("beta", "aunt"), "beta");
+  assert.match(shares.waiting[0].reason, /aunt is a guest, whom lux9.yaml cannot add/);
+});

@@ -145,6 +145,18 @@ export class MeshVolumes implements MeshPart {
     this.#want(id, { name, contents: "whole" });
   }
 
+  /** Throws if a node that is invited with this role, or as the guest of one share, would get round a denial of the policies. */
+  async checkInvitation(role: string, only: OperationId | undefined): Promise<void> {
+    if (role === "relay" || role === "vault") return;
+    const { volumes } = this.#mesh.kept.membership;
+    const accesses = new Map(this.#volumesHere.flatMap(([id, { name }]) => {
+      const shared = volumes.get(id);
+      if (!shared || (only ? id !== only : shared.with !== undefined)) return [];
+      return [[name, role === "reader" || shared.isReadOnly ? "read" as const : "write" as const]];
+    }));
+    await this.#host.checkNewcomer?.(only ? guestRole(role) : role, accesses);
+  }
+
   /** The replicas stay, but are no longer synchronized. */
   unshare(name: string): void {
     this.#mesh.kept.write(unsharing(this.#mesh.kept.membership, this.#named(name)));

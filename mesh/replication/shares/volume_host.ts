@@ -38,6 +38,8 @@ export interface VolumeHost {
   maySync(node: string, name: string): boolean;
   /** Returns a check that throws if these accesses of other members to a volume would undo a denial of the policies. */
   shareCheck?(): Promise<(name: string, accesses: ReadonlyMap<string, "read" | "write">) => void>;
+  /** Throws if a new member with this role, and these accesses to volumes, would undo a denial of the policies. */
+  checkNewcomer?(role: string, accesses: ReadonlyMap<string, "read" | "write">): Promise<void>;
   /** The present name of the member that has the rights which lux9.yaml gives to this name. */
   holderOf(written: string): string | undefined;
   /** Tells the policies each member's role, and which volumes are shared. */

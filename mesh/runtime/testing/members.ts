@@ -14,9 +14,14 @@ export function twoMembers(role: Role = "member"): [StoredMembership, StoredMemb
 }
 
 /** A new member that `inviter` admits. No other member hears of it. */
-export function joinedAt(inviter: StoredMembership, name: string, role: Role = "member"): StoredMembership {
+export function joinedAt(
+  inviter: StoredMembership,
+  name: string,
+  role: Role = "member",
+  only: { share: string; mayWrite: boolean } | undefined = undefined,
+): StoredMembership {
   const secret = new Uint8Array(16).fill(name.charCodeAt(0));
-  inviter.write(invite(secret, { role, expires: now() + 1000, uses: 1 }));
+  inviter.write(invite(secret, { role, ...only && { only }, expires: now() + 1000, uses: 1 }));
   const mesh = inviter.membership.id;
   const joined = new StoredMembership(new MeshFolder(name, new SimulatedDisk()), mesh);
   const line = { mesh, inviter: inviter.key, addresses: [], expires: now() + 1000, secret };
