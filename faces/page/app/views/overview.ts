@@ -83,7 +83,8 @@ function row(line: Line, refresh: () => Promise<void>): Child {
   const hasTag = level !== "ok" || kind !== "link" && kind !== "backup";
   const path = pathOf(line);
   const needsVault = kind === "backup" && line.data === undefined;
-  const hasButton = folder?.state === "paused" || folder?.state === "held" || folder?.canRefill || folder?.oldFiles ||
+  const hasButton = folder?.state === "paused" || folder?.state === "held" || folder?.canRefill ||
+    folder?.oldFiles ||
     needsVault && command?.startsWith("lux9 vault add");
   return div(
     "row",
