@@ -46,6 +46,8 @@ interopTest("a database and its journals are one in plain folders", missing, asy
 
   await t.step("half of a transaction without a journal is neither synced nor copied", async () => {
     const [f, g] = await pair({}, "delete");
+    // As an earlier connection with journal_mode=TRUNCATE leaves it.
+    Deno.writeTextFileSync(f.at("db-journal"), "");
     await using writer = new Connection(f.at("db"));
     await writer.run(`pragma journal_mode=memory; pragma cache_size=1; begin; ${add(2000)}`);
     // Outlasts the two seconds after which an idle writer's file is sent. This one must not be.

@@ -73,9 +73,13 @@ export async function isOpen(
   tree: Tree | undefined,
 ): Promise<boolean> {
   if (!isDatabase || !files.has("")) return false;
-  return place.side.isRemote
-    ? tree !== undefined && await isOpenInTree(tree, place.path)
-    : askHere(place.path, (fd) => useOf(fd) === "open");
+  return await isFileOpen(place, tree);
+}
+
+async function isFileOpen({ side, path }: CopyLocation, tree: Tree | undefined): Promise<boolean> {
+  return side.isRemote
+    ? tree !== undefined && await isOpenInTree(tree, path)
+    : askHere(path, (fd) => useOf(fd) === "open");
 }
 
 export async function checkClosed(database: DatabaseFiles, tree: Tree | undefined): Promise<void> {
@@ -86,16 +90,22 @@ export async function checkClosed(database: DatabaseFiles, tree: Tree | undefine
   );
 }
 
-/** With `journal_mode=MEMORY` or `OFF`, only the writer's lock shows that the file may have half of a transaction. */
+/**
+ * With `journal_mode=MEMORY` or `OFF`, only the writer's lock shows that the file may have half of a transaction. A journal
+ * that nobody has open is left over from an earlier connection, and says nothing about this one.
+ */
 export async function checkCommitted(
-  { place: { side, path }, files, isDatabase }: DatabaseFiles,
+  { place, files, journal, isDatabase }: DatabaseFiles,
   tree: Tree | undefined,
 ): Promise<void> {
-  if (!isDatabase || files.has("-journal") || files.has("-wal")) return;
+  const { side, path } = place;
+  if (!isDatabase || journal !== undefined) return;
   const isLocked = side.isRemote
     ? tree !== undefined && await isExclusiveInTree(tree, path)
     : askHere(path, (fd) => isLockedAgainst(fd, "read", EXCLUSIVE_LOCK));
   if (!isLocked) return;
+  if (files.has("-wal") && journalModeOf(await headOf(place, files.get("")!)) === "wal") return;
+  if (files.has("-journal") && await isFileOpen(withSuffix(place, "-journal"), tree)) return;
   throw new NineError(
     "EBUSY",
     `A program is writing the SQLite database ${path} without a journal, so a copy could be corrupt: wait, or close that program`,

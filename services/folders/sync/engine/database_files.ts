@@ -8,7 +8,7 @@ import {
   journalModeOf,
   PAGE_BYTES_MIN,
 } from "../../../../state/store/sqlite_files.ts";
-import { racyMs } from "../disk/local_file.ts";
+import { type LocalFile, racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, changedMeanwhile, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import type { Base } from "../bases/base_index.ts";
@@ -71,16 +71,19 @@ export function databaseUse(disk: Disk, paths: readonly string[]): Use {
 }
 
 /**
- * Whether a program may be in the middle of a transaction that has no journal on disk, as with `journal_mode=MEMORY`. With a
- * journal the lock tells nothing, since browsers keep theirs between transactions.
+ * Whether a program may be in the middle of a transaction that has no journal on disk, as with `journal_mode=MEMORY`. Only its lock
+ * shows that. Browsers keep the lock between transactions too, but they use a log or keep their journal open. A journal that is
+ * not open is left over from an earlier connection: SQLite closes it whenever it drops the lock (`pager_unlock` in pager.c).
  */
 export function isWrittenWithoutJournal(
-  disk: Disk,
-  [database, ...journals]: readonly DatabaseName[],
+  database: LocalFile,
+  journal: LocalFile | undefined,
+  log: LocalFile | undefined,
 ): boolean {
-  if (!database.folder || journals.some(({ folder, suffix }) => folder && suffix !== "-shm")) return false;
-  using file = disk.open(database.path);
-  return isLockedAgainst(file.fd, "read", EXCLUSIVE_LOCK);
+  if (!isLockedAgainst(database.fd, "read", EXCLUSIVE_LOCK)) return false;
+  const head = database.readAt(0, new Uint8Array(Math.min(database.entry.size, HEAD_BYTES)));
+  if (log && (log.entry.size > 0 || journalModeOf(head) === "wal")) return false;
+  return journal?.use() !== "open";
 }
 
 /** Whether the folder's file is a database that is not known to be closed. */

@@ -1,5 +1,5 @@
 import { isHot } from "../../../../state/store/sqlite_files.ts";
-import { racyMs } from "../disk/local_file.ts";
+import { type LocalFile, racyMs } from "../disk/local_file.ts";
 import { move } from "../disk/replacer.ts";
 import { changedMeanwhile, split } from "../entry.ts";
 import type { TreeChange } from "../tree/tree_writer.ts";
@@ -137,7 +137,7 @@ async function waitsForProgram(
   isOpen: boolean,
 ): Promise<boolean> {
   const [{ path }] = names;
-  if (isOpen && isWrittenWithoutJournal(pass.options.disk, names)) {
+  if (isOpen && hasUnjournaledWriter(pass, names)) {
     waitForWriter(pass, path);
     return true;
   }
@@ -154,6 +154,17 @@ async function waitsForProgram(
     return true;
   }
   return false;
+}
+
+function hasUnjournaledWriter({ options: { disk } }: Pass, names: readonly DatabaseName[]): boolean {
+  function open(suffix: DatabaseName["suffix"]): LocalFile | undefined {
+    const name = names.find((one) => one.suffix === suffix);
+    return name?.folder && disk.open(name.path);
+  }
+  using database = open("");
+  using journal = open("-journal");
+  using log = open("-wal");
+  return database !== undefined && isWrittenWithoutJournal(database, journal, log);
 }
 
 /** The side whose files the other one gets. Written data wins over removed data, and that over files without data. */

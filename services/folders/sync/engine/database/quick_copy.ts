@@ -13,13 +13,13 @@
  */
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isLockedAgainst } from "../../../../../os/libc/file_use.ts";
 import { Errno, errnoOf, ignoreErrnoSync, NineError } from "../../../../../os/mod.ts";
-import { EXCLUSIVE_LOCK, isHot } from "../../../../../state/store/sqlite_files.ts";
+import { isHot } from "../../../../../state/store/sqlite_files.ts";
 import { Disk } from "../../disk/disk.ts";
 import { type LocalFile, racyMs } from "../../disk/local_file.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, split } from "../../entry.ts";
 import type { Entry, Loaded } from "../../types.ts";
+import { isWrittenWithoutJournal } from "../database_files.ts";
 import type { Pass } from "../pass.ts";
 
 /** The length of a database's header. Those of the journal and the log are shorter. */
@@ -141,9 +141,8 @@ export class QuickCopy implements Disposable {
 
   #isInTransaction(database: LocalFile, log: LocalFile | undefined): boolean {
     using journal = this.#openCompanion("-journal");
-    if (journal) return isHot(headOf(journal, HEADER_BYTES));
-    // With `journal_mode=MEMORY`, only the lock shows a transaction. Asking about a lock takes none.
-    return log === undefined && isLockedAgainst(database.fd, "read", EXCLUSIVE_LOCK);
+    if (journal && isHot(headOf(journal, HEADER_BYTES))) return true;
+    return isWrittenWithoutJournal(database, journal, log);
   }
 
   #openCompanion(suffix: "-wal" | "-journal"): LocalFile | undefined {
