@@ -54,7 +54,7 @@ export async function completeVolume(
           await revealCopy(tree, top + path);
           if (replaced) count--;
           fileBytes -= replaced?.size ?? 0;
-          incidents.push(unfinishedText(file));
+          problems.push(unfinishedText(file));
         } else if (earlier && await hasContent(tree, top + path, startOf(entries.get(path)!).content!)) {
           await tree.remove(top + path);
           older.set(path, earlier);

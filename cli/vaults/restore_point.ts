@@ -205,7 +205,7 @@ interface Outcome {
   readonly warnings: readonly string[];
 }
 
-/** Exits with 1 unless every file is there, in the version that the point names. */
+/** Exits with 1 unless every file is there, in the version that the point names, and none is an unfinished copy. */
 function report(
   { points, all, point, vault, folder, extracted, incomplete, warnings }: Outcome,
   { json, at }: PointOptions,
@@ -224,12 +224,13 @@ function report(
     ...points.problems,
     ...failures.map(({ path, reason }) => `${path.slice(1)}: ${reason}`),
     ...older,
+    ...unfinished.map(unfinishedText),
   ];
   const untrusted = passedOver(all, point, at, new Date());
   const incidents = [
     points.vault.objects.damageText,
     ...point.gaps?.map(pointGapText) ?? [],
-    ...[...unfinished, ...growing].map(unfinishedText),
+    ...growing.map(unfinishedText),
     point.isRemnant &&
     "This restore point has expired, and only has the last complete versions of some files",
     ...warnings,

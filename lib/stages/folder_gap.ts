@@ -12,6 +12,13 @@ export interface FolderFacts {
   readonly lookedMs?: number;
   readonly copiedMs?: number;
   readonly steps?: number;
+  readonly unfinishedFiles?: readonly UnfinishedFile[];
+}
+
+/** A file that a program keeps rewriting, so that its backup has had no complete copy since a time of day. */
+export interface UnfinishedFile {
+  readonly path: string;
+  readonly sinceMs: number;
 }
 
 /** The folders of one volume on one node, as other nodes may know them: without paths. */

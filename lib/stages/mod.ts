@@ -7,7 +7,14 @@
  */
 export { awaitStage, type Clock, type Position, STALL_MS } from "./await_stage.ts";
 export { type CopyFacts, copyGap } from "./copy_gap.ts";
-export { type FolderFacts, folderGap, type FolderSummary, summarize, summaryGaps } from "./folder_gap.ts";
+export {
+  type FolderFacts,
+  folderGap,
+  type FolderSummary,
+  summarize,
+  summaryGaps,
+  type UnfinishedFile,
+} from "./folder_gap.ts";
 export { type Gap, GAP_STATES, gapText, needsAttention } from "./gap.ts";
 export type { StandingProblem, Verdict } from "./verdict.ts";
 export { needsVault } from "./needs_vault.ts";

@@ -2,7 +2,7 @@ import type { Shortened } from "../../state/store/mod.ts";
 import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import type { Scope } from "../../9p/mod.ts";
 import type { ErrorKind } from "../../os/mod.ts";
-import type { Gap } from "../../lib/stages/mod.ts";
+import type { Gap, UnfinishedFile } from "../../lib/stages/mod.ts";
 import type { DamageNote } from "../../state/guard/mod.ts";
 import type { CacheStatus } from "../../state/volume/mod.ts";
 
@@ -83,6 +83,8 @@ export interface VolumeHealth {
   readonly otherCopies: number;
   /** The synced folders and links that have their paths in it. */
   readonly folders?: readonly string[];
+  /** The files of its backup folders that are stored as they were read, by their paths on the machine. */
+  readonly unfinishedFiles?: readonly UnfinishedFile[];
   /** Only if it has no vault of its own, and has a synced folder inside a backup folder. */
   readonly outerBackups?: OuterBackups;
   /** The other members that hold it, and its vaults, whether they count or not. */

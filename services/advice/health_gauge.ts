@@ -128,6 +128,9 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           { cache: { ...status, vault: vaults.find(({ takesEvicted }) => takesEvicted)?.vault } };
         const hasAllInFolders = store.cache.isBounded && !folders.some(({ state }) => state === "missing") &&
           await store.syncedFolders.haveAll(isQuick ? QUICK_MS : LAG_MS);
+        const unfinishedFiles = folders.flatMap(({ folder, unfinishedFiles = [] }) =>
+          unfinishedFiles.map(({ path, sinceMs }) => ({ path: `${folder}/${path}`, sinceMs }))
+        );
         return [{
           name,
           at,
@@ -143,6 +146,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           ...!isQuick && isShort(disk) && { secondCopies: await node.secondCopiesOf(name, at) },
           folders: folders.map(({ folder }) => folder),
+          ...unfinishedFiles.length > 0 && { unfinishedFiles },
           outerBackups,
           damage: gauge.damage(),
           gaps,

@@ -23,6 +23,7 @@ import { unseenNotes } from "./checks/unseen_notes.ts";
 import { rolledBack } from "./checks/rolled_back.ts";
 import { hiddenOutputs } from "./checks/hidden_outputs.ts";
 import { damagedVolume } from "./checks/damaged_volume.ts";
+import { unfinishedCopy } from "./checks/unfinished_copy.ts";
 import { detachedFolder } from "./checks/detached_folder.ts";
 
 /** Findings of one severity are shown in this order. */
@@ -33,6 +34,7 @@ export const CHECKS: readonly Check[] = [
   certificateExpiring,
   notSynced,
   detachedFolder,
+  unfinishedCopy,
   damagedVolume,
   onlyCopy,
   rolledBack,

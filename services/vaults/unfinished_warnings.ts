@@ -1,6 +1,6 @@
 import type { VaultsHost } from "./vaults_host.ts";
 
-/** Names the files that a volume's backup has as unfinished copies. They fail no command. */
+/** Names the files that a volume's backup has as unfinished copies. They fail no sync, and the check only after a day. */
 export async function unfinishedWarnings(host: VaultsHost, volume: string): Promise<string[]> {
   const folders = await host.folderReports(volume, []);
   return folders.flatMap(({ unfinished = [] }) => unfinished).map((path) =>

@@ -1,4 +1,4 @@
-import type { PointGap } from "../../../lib/stages/mod.ts";
+import type { PointGap, UnfinishedFile } from "../../../lib/stages/mod.ts";
 
 /** Which way changes go. */
 export type Direction = "both" | "receive-only" | "send-only";
@@ -153,6 +153,7 @@ export interface FolderProgress extends Pick<FolderStatus, "state" | "reason" | 
   readonly copiedMs: number;
   /** Grows while the engine works. */
   readonly steps: number;
+  readonly unfinishedFiles?: readonly UnfinishedFile[];
 }
 
 /** Asks about the changes of one side: those at some paths or at any, or those since a time of day. */

@@ -37,7 +37,7 @@ Deno.test("a backup has a growing log, an unfinished copy, and its last complete
       assert.match(synced.err, /disk.img is unfinished/);
       assert.doesNotMatch(synced.err, /app.log/);
       const { code, err } = await restore("busy", "--to", `${top}/latest`);
-      assert.equal(code, 0, err);
+      assert.equal(code, 1, err);
       const restoredLog = readFileSync(`${top}/latest/app.log`);
       assert.ok(restoredLog.length > SIZE);
       assert.ok(restoredLog.equals(readFileSync(`${top}/busy/app.log`).subarray(0, restoredLog.length)));
@@ -45,6 +45,24 @@ Deno.test("a backup has a growing log, an unfinished copy, and its last complete
       const [, id] = err.match(/disk.img is unfinished.*--at (\w+)/)!;
       await restore("busy", "--at", id, "--to", `${top}/earlier`);
       assert.ok(readFileSync(`${top}/earlier/disk.img`).equals(complete));
+      const whole = await restore("busy", "--as", "again");
+      assert.equal(whole.code, 1, whole.err);
+      assert.match(whole.err, new RegExp(`disk.img is unfinished.*--at ${id}`));
+
+      const findings = async () => {
+        const { findings } = JSON.parse(await node.client.readText("/advice.json"));
+        return findings.map(({ id }) => id).filter((id) => id.startsWith("unfinished-copy"));
+      };
+      assert.deepEqual(await findings(), []);
+      // Only this isolate's clock goes ahead, so the folder's Worker keeps its times.
+      const { now } = Date;
+      stack.defer(() => void (Date.now = now));
+      Date.now = () => now() + 25 * 3600_000;
+      const finding = `unfinished-copy:${top}/busy/disk.img`;
+      assert.deepEqual(await findings(), [finding]);
+      assert.match((await attempt("status", "--check")).out, /! advice.*no complete copy of \S+disk.img/);
+      await on("advise", "--mute", finding);
+      assert.deepEqual(await findings(), []);
     }
     assert.equal((await attempt("vault", "sync")).err, "");
     assert.equal(await on("ls", "-a", "/vol/busy").then((names) => names.includes(".lux9-part")), false);

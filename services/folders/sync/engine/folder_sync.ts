@@ -43,6 +43,7 @@ import { dismissMassDeletion, recentMassDeletion } from "../bases/mass_deletion.
 import { acceptDamage } from "../bases/damage.ts";
 import { dismissSilentEdits, silentEditsNotice } from "../bases/silent_edits.ts";
 import { dismissUndoneEdits, undoneEdits } from "../bases/undone_edits.ts";
+import { noteUnfinished } from "../bases/unfinished_times.ts";
 import { noteStop } from "../bases/rollback.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
@@ -133,6 +134,7 @@ export class FolderSync implements Watcher {
   readonly #noticedMs = { next: Infinity, running: Infinity };
   #steps = 0;
   #changedMs = Date.now();
+  #unfinishedFiles: FolderProgress["unfinishedFiles"];
   /** The paths that a failed pass has changed but not made durable. With a base, a name that a power cut undoes would count as deleted. */
   #notDurable: ReadonlySet<string> = new Set();
 
@@ -354,7 +356,8 @@ export class FolderSync implements Watcher {
     const nowMs = performance.timeOrigin + now;
     const lookedMs = performance.timeOrigin + Math.min(now, next, running);
     const copiedMs = state === "held" ? lookedMs : Math.min(lookedMs, performance.timeOrigin + sinceMs);
-    return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps };
+    const unfinished = this.#unfinishedFiles?.length ? { unfinishedFiles: this.#unfinishedFiles } : {};
+    return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps, ...unfinished };
   }
 
   changedMs(): number {
@@ -578,6 +581,7 @@ export class FolderSync implements Watcher {
       this.#deletions.afterPass();
     }
     if (this.#backlog.deletions("tree").size === 0) endContinuation(index);
+    this.#unfinishedFiles = noteUnfinished(index, this.#backlog.busy.unfinished, Date.now());
     this.#rights.finish(disk);
     this.#keptRights.forgetRepaired(disk, isScan);
     if (isFull) this.#thin.changed("");
