@@ -1,4 +1,3 @@
-import { Option } from "commander";
 import type { Command } from "../base/command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson } from "../base/output.ts";
@@ -49,7 +48,8 @@ export function defineAdd(command: Command): void {
     .option("--take-over", "continue an earlier backup from the folder as it is, as after a reinstall")
     .optionsGroup("Options for the vault:")
     .option("--key <file>", "use this paper key, also to open a vault that another node made; - asks for it")
-    .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
+    .option("--new-key", "replace the vault's paper key by a new one, or by that of --key")
+    .option("--same-disk", "accept a vault below /media, /run/media or /mnt on the disk of its own files")
     .option("--compress", "compress new contents in an existing vault too")
     .option("--no-compress", "stop compressing, so that sizes reveal less")
     .option("--without-mesh", "keep using the vault of a mesh that no longer exists")

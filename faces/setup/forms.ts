@@ -43,6 +43,7 @@ export const SetupForm = z.discriminatedUnion("kind", [
     keyId: line.optional(),
     keySecret: line.optional(),
     paperKey: line.optional().describe("A paper key that you already have"),
+    sameDisk: flag.describe("Accept a backup below /media, /run/media or /mnt on the disk of its own files"),
     exclude: z.array(line).max(100).optional(),
     excludeCaches: flag,
     thin: flag,

@@ -72,7 +72,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   const level = worst(lines.map(({ level }) => level));
   const verdict = level === "ok" && stages.length === 0
     ? "Nothing is synced or backed up yet"
-    : verdictOf(level, lines, items, facts);
+    : verdictOf(level, lines, items, facts) + sameDiskText(facts);
   const warnings = lines.filter(({ isWarning }) => isWarning).length;
   return {
     level,
@@ -118,6 +118,17 @@ function verdictOf(
   return `${all} and backed up${asOf}${
     items.some(({ except }) => except) ? ", except for local folders" : ""
   }`;
+}
+
+/** Names the folders and volumes that one dead disk would take with all their vaults. */
+function sameDiskText({ vaults = [], health }: Facts): string {
+  const byVolume = Map.groupBy(vaults.filter(({ sameAs }) => !sameAs), ({ volume }) => volume);
+  const names = [...byVolume].flatMap(([volume, rows]) => {
+    if (!rows.every(({ sameDisk }) => sameDisk)) return [];
+    const folders = health?.volumes.find(({ name }) => name === volume)?.folders;
+    return folders?.length ? folders : [volume];
+  });
+  return names.length > 0 ? `. Every backup of ${names.join(", ")} is on the same disk as the files` : "";
 }
 
 /** One line for each policy file, since a single change of the mesh can affect thousands of rules. */

@@ -30,6 +30,7 @@ function commandsOf(form: SetupForm): string[][] {
     case "backup": {
       const options = flags({
         "single-writer": form.singleWriter,
+        "same-disk": form.sameDisk,
         "exclude-caches": form.excludeCaches,
         thin: form.thin,
         key: form.paperKey && "-",

@@ -13,7 +13,8 @@ interface Mask {
 /** Pages show this folder in place of a test's temporary folder. */
 export const SHOWN_HOME = "/home/ada";
 /** The tests put a folder in the place of a page's backup disk, and Lux9 rightly warns of that. */
-const SAME_DISK = /^.*: It is on the same disk as the files.*\n|\. It is on the same disk as the files.*/gm;
+const SAME_DISK =
+  /^.*: It is on the same disk as the files.*\n|\. It is on the same disk as the files.*|\. Every backup of .* is on the same disk as the files/gm;
 
 /** An invitation to a mesh. A page may shorten it with `…`. */
 export const SHOWN_INVITATION = /lux9a(?:[a-z2-7]*…[a-z2-7]*|[a-z2-7]{100,})/;

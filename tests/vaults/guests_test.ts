@@ -139,7 +139,7 @@ interopTest(
     await lab.allMeet(WAIT_MS);
     const { err } = await owner.try("vault", "sync");
     assert.match(err, /The guest guest may have set its paper key.*vault add plans attic --key -/);
-    await owner.run("vault", "add", "plans", "attic", "--key", key);
+    await owner.run("vault", "add", "plans", "attic", "--key", key, "--new-key");
     assert.doesNotMatch(await owner.run("vault", "ls"), /may have set/);
 
     const large = Array.from({ length: 80_000 }, () => crypto.randomUUID()).join();

@@ -20,8 +20,13 @@ Deno.test("a paper key that is replaced with --key", async (t) => {
   await server.on("vault", "restore", usb, "--as", "saved", ...oldKey);
   await add(usb, ...oldKey);
 
+  await t.step("needs --new-key", async () => {
+    await server.fails(/not the paper key of saved.*--new-key/, "vault", "add", "saved", usb, ...server.key);
+    await server.on("vault", "history", usb, ...oldKey);
+  });
+
   await t.step("shuts the former readers out", async () => {
-    const warnings = await add(usb, ...server.key);
+    const warnings = await add(usb, ...server.key, "--new-key");
     await laptop.fails(/not sealed for this node/, "vault", "add", "data", usb);
     assert.match(warnings, /other machines.*can no longer open/);
   });
@@ -30,12 +35,12 @@ Deno.test("a paper key that is replaced with --key", async (t) => {
     assert.match(await add(`${usb}-copy`, ...oldKey), /was replaced.*lux9 vault add saved .* --key -/);
     await add(server.usb);
     await server.on("vault", "history", server.usb, ...server.key);
-    assert.doesNotMatch(await add(`${usb}-copy`, ...server.key), /was replaced/);
+    assert.doesNotMatch(await add(`${usb}-copy`, ...server.key, "--new-key"), /was replaced/);
   });
 
   await t.step("gets advice that ends the warning, also when both keys have been replaced", async () => {
-    await add(usb, ...oldKey);
-    assert.match(await add(usb, ...server.key), /was replaced.*--new-key/);
+    await add(usb, ...oldKey, "--new-key");
+    assert.match(await add(usb, ...server.key, "--new-key"), /was replaced.*--new-key/);
     assert.doesNotMatch(await add(usb, "--new-key"), /was replaced/);
   });
 });

@@ -35,6 +35,7 @@ const KEY_IN_DOUBT =
 
 export interface BackupOptions extends SourceOptions {
   newKey?: boolean;
+  sameDisk?: boolean;
   withoutMesh?: boolean;
   renewLocks?: boolean;
   compress?: boolean;
@@ -75,7 +76,7 @@ export async function backUp(
   const found = findSource(ui, backup.what, vault.path, { ...options, inherited }, known);
   if (earlier) {
     const source = await restoreEarlierBackup(ui, tree, found, earlier, where, options);
-    const plan = await planVault(ui, tree, source, vault, options);
+    const plan = await planVault(ui, tree, source, where, options);
     return await addPlanned(ui, tree, { ...backup, source, plan }, options);
   }
   await withVolume(ui, tree, found, {
@@ -83,7 +84,7 @@ export async function backUp(
     compress,
     json,
     async plan() {
-      const plan = await planVault(ui, tree, found, vault, options);
+      const plan = await planVault(ui, tree, found, where, options);
       // The folder may have got a separate backup by an earlier command without --take-over.
       if (found.named && (plan.isEmpty || takeOver)) {
         await warnOfEarlierBackup(ui, tree, found, where, { isStored: !plan.isEmpty });
@@ -98,11 +99,25 @@ export async function backUp(
 async function planVault(
   ui: FrontEnd,
   tree: Tree,
-  { volume }: Source,
-  vault: VaultAndKey["vault"],
-  { newKey, compress }: BackupOptions,
+  { volume, entry }: Source,
+  { vault, paperKey }: VaultAndKey,
+  { newKey, sameDisk, compress }: BackupOptions,
 ): Promise<VaultPlan> {
-  const plan = await askVaults<VaultPlan>(ui, tree, { do: "plan", volume, vault, isNewKey: newKey });
+  const plan = await askVaults<VaultPlan>(ui, tree, {
+    do: "plan",
+    volume,
+    vault,
+    isNewKey: newKey,
+    paperKey,
+    folder: entry?.folder,
+    allowsSameDisk: sameDisk,
+  });
+  // A form has no --new-key, without which the node refuses the command.
+  if (plan.replacesKey && ui.hasForms) {
+    const question = `That is not the paper key of ${volume} in ${vault.name}. ` +
+      "Replace the backup's key by this one? The old sheet will stop working";
+    if (!ui.saysYes(visible(question))) throw new Exit("interrupted", "Nothing was changed");
+  }
   if (plan.isEmpty && vault.path !== undefined) {
     await checkSpace(ui, tree, { volume, vault: vault.path, compresses: compress });
   }
@@ -118,9 +133,12 @@ async function addPlanned(
   const { volume } = source;
   const { needsKey, others } = plan;
   const vault = vaultArgument(name);
-  if (newKey) await announceVaultLosses(ui, tree, { kind: "new-key", volume, vault: name });
+  const replacesKey = newKey || plan.replacesKey && ui.hasForms;
+  if (newKey && given === undefined) {
+    await announceVaultLosses(ui, tree, { kind: "new-key", volume, vault: name });
+  }
   const { newPaperKey, paperRecipient } = await loadFormat();
-  const isKeyDue = newKey || needsKey && given === undefined;
+  const isKeyDue = given === undefined && (newKey || needsKey);
   // Before anything is sealed for the key, so that no failure can lose it.
   const made = handOverKey(isKeyDue ? await newPaperKey() : undefined, source);
   const recipient = (made ?? given) && await paperRecipient((made ?? given)!);
@@ -130,20 +148,21 @@ async function addPlanned(
     vault,
     recipient,
     paperKey: given,
+    replacesKey,
     isWithoutMesh: withoutMesh,
     compresses: compress,
     takesOver: takeOver,
     isTwoWay: twoWay,
     renewsLocks: renewLocks,
   }).catch((thrown) => {
-    if (newKey) ui.warn(KEEP_BOTH_KEYS);
+    if (replacesKey) ui.warn(KEEP_BOTH_KEYS);
     else if (made) ui.warn(KEY_IN_DOUBT);
     throw thrown;
   });
   if (others?.count) ui.warn(visible(otherVolumesText(others, name)));
-  for (const other of newKey ? (await vaultsOf(tree)).vaults : []) {
+  for (const other of replacesKey ? (await vaultsOf(tree)).vaults : []) {
     if (other.paperKey === undefined || other.paperKey === row.paperKey) continue;
-    const command = `lux9 vault add ${shellWord(other.volume)} ${shellWord(other.vault)} --key -`;
+    const command = `lux9 vault add ${shellWord(other.volume)} ${shellWord(other.vault)} --key - --new-key`;
     ui.warn(
       visible(
         `${other.volume} in ${other.vault} still opens only with the paper key ${other.paperKey}. To give it the new one: ${command}`,
@@ -161,9 +180,7 @@ async function addPlanned(
   const mayBeUnseen = row.isGuest || row.risks?.some(({ kind }) => kind === "guest-key");
   if (!json && !made && !given && !mayBeUnseen) {
     ui.print(
-      `It opens with the paper key ${visible(row.paperKey!)}, which was ${
-        ui.hasForms ? "shown" : "printed"
-      } earlier`,
+      `It opens with the paper key ${visible(row.paperKey!)}, which you saved or entered earlier`,
     );
   } else if (!json && made) {
     const name = visible(row.paperKey!);
@@ -188,7 +205,7 @@ function otherVolumesText({ count, names }: NonNullable<VaultPlan["others"]>, va
     `lux9 vault history ${shellWord(vault)} lists what the old key still opens. ` +
     `On a node that backs up such a volume, give the new key to lux9 vault add VOLUME ${
       shellWord(vault)
-    } --key -. ` +
+    } --key - --new-key. ` +
     "If no such node is left, begin with lux9 vault restore and the old key";
 }
 

@@ -17,9 +17,9 @@ export function guestRisks(host: VaultsHost, { volume, place, memory }: BackupFi
     risks.push({
       kind: "guest-key",
       text: `The guest ${names} may have set its paper key ${paperName(memory.head.paper)}, ` +
-        `so your paper may not open it. To use your own key, enter it into ${add} --key -. ` +
-        "Or make a new one with --new-key. Both keep all restore points",
-      command: `${add} --key -`,
+        `so your paper may not open it. To use your own key, enter it into ${add} --key - --new-key. ` +
+        "Or make a new one with --new-key alone. Both keep all restore points",
+      command: `${add} --key - --new-key`,
     });
   }
   return risks;

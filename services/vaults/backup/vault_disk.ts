@@ -1,16 +1,20 @@
 /** Remembers the file system of a vault that is a folder, to tell an unplugged disk from a deleted backup. */
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { ignoreErrno, isWithin, NineError } from "../../../os/mod.ts";
+import { localRealPath } from "../../folders/real_path.ts";
 import type { BackupFile } from "../backup_file.ts";
 import type { VaultRow } from "../vault_row.ts";
 import type { VaultsHost } from "../vaults_host.ts";
-import { fileSystemAt, mountOf, realPath } from "./file_system.ts";
+import { fileSystemAt, isSameDisk, mountOf, realPath } from "./file_system.ts";
 
 const DAY_SEC = 86_400;
 /** A vault that has been away for longer gets a warning. That leaves time for a disk that is plugged in weekly. */
 const AWAY_DAYS_MAX = 14;
 /** Enough for a disk for each day of the week. */
 const DISKS_MAX = 7;
+
+/** Other disks are mounted below these. */
+const MOUNT_PLACES = ["/media", "/run/media", "/mnt"];
 
 const SAME_DISK =
   "It is on the same disk as the files, so they would be lost together. Check that the backup disk is mounted";
@@ -75,6 +79,32 @@ export async function checkMounted(path: string, known: readonly BackupFile[]): 
   }
 }
 
+/** Refuses to begin a vault on the disk of its own files, at a place for other disks. `added` is a folder that the volume will get. */
+export async function checkOtherDisk(
+  host: VaultsHost,
+  volume: string,
+  path: string,
+  added: string | undefined,
+): Promise<void> {
+  const real = await realPath(path);
+  if (!MOUNT_PLACES.some((place) => isWithin(path, place) || isWithin(real, place))) return;
+  const source = (await sourcesOf(host, volume, added)).find((one) => isSameDisk(one, real));
+  if (source === undefined) return;
+  throw new NineError(
+    "EINVAL",
+    `${path} is on the same disk as ${source}, so the files and their backup would be lost together: mount the backup disk. ` +
+      "If you mean to use the same disk, add --same-disk",
+  );
+}
+
+/** The real paths of the folders that have a volume's files. */
+async function sourcesOf(host: VaultsHost, volume: string, added?: string): Promise<string[]> {
+  const folders = (await host.foldersOf(volume)).map(({ folder }) => folder);
+  if (added !== undefined) folders.push(added);
+  if (folders.length === 0) return [await realPath(host.folder)];
+  return folders.map((folder) => localRealPath(folder, false));
+}
+
 /** The changes to the record of a vault that has just been reached; undefined if there are none. */
 export async function sighting(
   host: VaultsHost,
@@ -87,16 +117,15 @@ export async function sighting(
 }
 
 async function presentDisk(host: VaultsHost, file: BackupFile, path: string): Promise<BackupFile["disk"]> {
-  const { mount, id, device } = await fileSystemAt(path);
+  const { mount, id } = await fileSystemAt(path);
   // The disk may have been unplugged since, and its empty mount point must not be taken for it.
   if (!await ignoreErrno(["ENOENT"], Deno.stat(`${path}/${file.folder}`))) return file.disk;
   const earlier = file.disk?.mount === mount ? file.disk.ids : [];
-  const folders = (await host.foldersOf(file.volume)).map(({ folder }) => folder);
-  const sources = folders.length > 0 ? folders : [await realPath(host.folder)];
+  const sources = await sourcesOf(host, file.volume);
   return {
     mount,
     ids: [...new Set([id, ...earlier])].slice(0, DISKS_MAX),
-    hasFiles: sources.some((source) => mountOf(source)?.device === device),
+    hasFiles: sources.some((source) => isSameDisk(source, mount)),
   };
 }
 

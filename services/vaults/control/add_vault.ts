@@ -10,7 +10,7 @@ import { type VaultRow, withGaps } from "../vault_row.ts";
 import { checkNotSynced } from "../check_not_synced.ts";
 import type { Command, VaultArgument } from "./commands.ts";
 import { recognize } from "../identity/recognize.ts";
-import { checkMayReplaceKey, type OtherVolumes, otherVolumesIn } from "./plan_new_key.ts";
+import { checkMayReplaceKey, isOtherKey, type OtherVolumes, otherVolumesIn } from "./plan_new_key.ts";
 import { watchForNews } from "./watch_for_news.ts";
 import { displacedWarnings, takeoverKind } from "./later_changes.ts";
 import { otherMachineWarnings } from "./other_machines.ts";
@@ -23,7 +23,7 @@ import { unfinishedWarnings } from "../unfinished_warnings.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
 import { realPath } from "../backup/file_system.ts";
-import { checkMounted } from "../backup/vault_disk.ts";
+import { checkMounted, checkOtherDisk } from "../backup/vault_disk.ts";
 
 const TEMPORARY_KEYS =
   "The keys are temporary (AWS_SESSION_TOKEN), so backups stop when they expire. Run lux9 vault add again with keys that last";
@@ -38,6 +38,8 @@ export interface VaultPlan {
   readonly needsKey: boolean;
   /** The vault has nothing of the volume yet. */
   readonly isEmpty?: boolean;
+  /** The key that the user has entered is not the vault's, and would replace that. */
+  readonly replacesKey?: boolean;
   /** Always true. The commands of 0.6.0 back up no folder without it. */
   readonly takesSource?: boolean;
   /** For a new key: the volumes that keep their keys, and are missing from this node's list of vaults. */
@@ -47,9 +49,10 @@ export interface VaultPlan {
 /** Checks that a vault can be added, and tells whether that needs a new paper key. */
 export async function planVault(
   vaults: VaultParts,
-  { volume, vault, isNewKey }: Command<"plan">,
+  command: Command<"plan">,
   signal: AbortSignal,
 ): Promise<VaultPlan> {
+  const { volume, vault, paperKey } = command;
   const location = locationOf(vaults.host, vault);
   // The first call on the disk passes its gate, so that a share that hangs is noticed.
   if ("path" in location) await DiskGate.of(location.path).run(() => realPath(location.path));
@@ -58,6 +61,7 @@ export async function planVault(
   if ("path" in place) {
     if (!await ignoreErrno(["ENOENT"], Deno.stat(`${place.path}/${folder}`))) {
       await checkMounted(place.path, vaults.backups.active.map(({ file }) => file));
+      if (!command.allowsSameDisk) await checkOtherDisk(vaults.host, volume, place.path, command.folder);
     }
     if (!await ignoreErrno(["ENOENT"], Deno.stat(dirname(place.path)))) {
       throw new NineError(
@@ -71,16 +75,22 @@ export async function planVault(
   try {
     const heads = await ignoreErrno(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
     if (heads.length === 0) checkMayCreate(vaults, volume);
+    const replacesKey = heads.length > 0 && paperKey !== undefined &&
+      await isOtherKey(vaults, file, paperKey, signal);
+    const isNewKey = paperKey === undefined ? command.isNewKey : replacesKey;
     if (heads.length === 0 ? "node" in place : isNewKey) {
       await vaults.backups.accessTo(file).checkMayAdminister(signal);
     }
     const isKnown = vaults.backups.get({ place, folder })?.file.memory.head !== undefined;
-    if (isNewKey && heads.length > 0 && !isKnown && file.memory.head === undefined) {
+    if (
+      isNewKey && paperKey === undefined && heads.length > 0 && !isKnown && file.memory.head === undefined
+    ) {
       await checkMayReplaceKey(vaults, file, signal);
     }
     const others = isNewKey ? await otherVolumesIn(vaults, store, file, signal) : undefined;
     return {
       others,
+      replacesKey,
       takesSource: true,
       isEmpty: heads.length === 0 && !isKnown,
       needsKey: heads.length === 0 && !isKnown && await homePaper(vaults.host.folder) === undefined,
@@ -114,6 +124,14 @@ export async function addVault(
     command;
   const { backup, isNew } = await vaults.backups.turn.run(async () => {
     const file = { ...await fileFor(vaults, volume, vault, paperKey), ...folder && { folder } };
+    const isUnconfirmed = paperKey !== undefined && !command.replacesKey;
+    if (isUnconfirmed && await isOtherKey(vaults, file, paperKey, vaults.stopped)) {
+      throw new NineError(
+        "EEXIST",
+        `That is not the paper key of ${volume} in ${vault.name}. Enter the vault's own key, or none. ` +
+          "To replace the vault's key by this one, add --new-key. The old paper key then stops working",
+      );
+    }
     const before = vaults.backups.get(file);
     if (before && !before.file.isRemoved && before.file.volume === volume) {
       return { backup: before, isNew: false };
@@ -128,11 +146,11 @@ export async function addVault(
   const isNewKey = recipient !== undefined && paperKey === undefined;
   const present = recipient === undefined ? undefined : await presentHead(vaults, backup);
   const former = present ?? backup.file.memory.head;
-  const isOtherKey = !isNewKey && present !== undefined && present.paper !== recipient;
+  const isReplaced = !isNewKey && present !== undefined && present.paper !== recipient;
   const change = { kind: "new-key", volume, vault: backup.name } as const;
-  if ((isNewKey || isOtherKey) && !isNew) await vaults.guard.check(change);
+  if ((isNewKey || isReplaced) && !isNew) await vaults.guard.check(change);
   try {
-    if (isOtherKey || renewsLocks || takesOver) await backup.access.checkMayAdminister(vaults.stopped);
+    if (isReplaced || renewsLocks || takesOver) await backup.access.checkMayAdminister(vaults.stopped);
     if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
     const paper = recipient ?? await homePaper(vaults.host.folder);
     const takeover = takesOver && await takeoverKind(vaults, volume, source?.folder);
@@ -184,7 +202,7 @@ export async function addVault(
       await setHomePaper(vaults.host.folder, recipient);
     }
     // For a new key, the command has announced the losses already.
-    if (isOtherKey) incidents.push(...(await vaults.guard.preview(change)).map(({ text }) => text));
+    if (isReplaced) incidents.push(...(await vaults.guard.preview(change)).map(({ text }) => text));
     incidents.push(...await keyWarnings(backup, former));
     incidents.push(...await unfinishedWarnings(vaults.host, volume));
     const wasThere = !wasEmpty && backup.foundHeads.length > 0;

@@ -9,12 +9,23 @@ const VAULT = z.object({
   path: z.string().startsWith("/").optional(),
   settings: z.record(z.string(), z.unknown()).optional(),
 });
+const MACHINE_PATH = z.string().startsWith("/").max(4095);
 const BOUND = z.int().min(1e6);
 const PAPER_KEY = z.string().regex(/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/);
 
 /** A line of `/vaults.ctl`. */
 export const COMMAND = z.discriminatedUnion("do", [
-  z.object({ do: z.literal("plan"), volume: z.string(), vault: VAULT, isNewKey: z.boolean().optional() }),
+  z.object({
+    do: z.literal("plan"),
+    volume: z.string(),
+    vault: VAULT,
+    isNewKey: z.boolean().optional(),
+    /** The key that the user has entered. */
+    paperKey: PAPER_KEY.optional(),
+    /** The folder that is to be added to the volume. */
+    folder: MACHINE_PATH.optional(),
+    allowsSameDisk: z.boolean().optional(),
+  }),
   z.object({ do: z.literal("find"), vault: VAULT, paperKey: PAPER_KEY.optional() }),
   z.object({
     do: z.literal("add"),
@@ -22,6 +33,8 @@ export const COMMAND = z.discriminatedUnion("do", [
     vault: VAULT,
     recipient: HEAD_SCHEMA.shape.paper.optional(),
     paperKey: PAPER_KEY.optional(),
+    /** The user has confirmed that `paperKey` may replace the vault's key. */
+    replacesKey: z.boolean().optional(),
     compresses: z.boolean().optional(),
     renewsLocks: z.boolean().optional(),
     isWithoutMesh: z.boolean().optional(),

@@ -20,7 +20,7 @@ export async function keyWarnings(backup: Backup, former: Head | undefined): Pro
   if (await isRetiredPaper(backup.host.folder, head.paper)) {
     warnings.push(
       "This backup uses a paper key that was replaced earlier. If that key was seen or a machine was stolen, others may " +
-        `read what is stored from now on. Enter a key that you have never replaced into ${command} --key -, ` +
+        `read what is stored from now on. Enter a key that you have never replaced into ${command} --key - --new-key, ` +
         `or get a new one with ${command} --new-key`,
     );
   }

@@ -1,4 +1,4 @@
-/** The checks that come before a new paper key is printed, since the user may then throw the old one away. */
+/** The checks that come before a paper key is replaced or a new one is printed, since the old sheet then opens nothing. */
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { signingKey } from "../../../lib/signing/mod.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
@@ -15,6 +15,21 @@ const NAMED_MAX = 10;
 export interface OtherVolumes {
   readonly count: number;
   readonly names: readonly string[];
+}
+
+/** Whether the node can open the vault, but `paperKey` cannot, so that using this key would replace the vault's. */
+export async function isOtherKey(
+  vaults: VaultParts,
+  file: BackupFile,
+  paperKey: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const secrets = await vaults.backups.accessTo(file).secrets();
+  const own = await peekSignedHead(vaults.host, file, { secrets }, signal);
+  if (own === undefined) return false;
+  // If another machine has replaced the key, this node opens only the head before that.
+  const entered = await peekSignedHead(vaults.host, file, { paperKey }, signal);
+  return entered === undefined || entered.head.serial < own.head.serial;
 }
 
 /** A node that has never used a vault needs the old key, unless it can open the head and trusts the head's signer. */

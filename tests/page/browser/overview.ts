@@ -19,7 +19,7 @@ export async function overview(me: Person): Promise<void> {
   await lab.lux9("vault", "add", "data", `${scratch.path}/usb`);
   assert.match(
     await lab.lux9("status", "--wait", "--check"),
-    /^All is in sync and backed up\n.*laptop: data is in sync/s,
+    /^All is in sync and backed up\b.*laptop: data is in sync/s,
   );
   await page.goto(lab.url);
   await me.sees("All is in sync and backed up");
@@ -105,7 +105,7 @@ export async function overview(me: Person): Promise<void> {
   await lab.lux9("status", "--wait");
   await lab.second("mesh", "pause");
   await me.sees("Not seen since");
-  assert.match(await lab.lux9("status", "--check"), /^All is sent and backed up\n.*had all changes/s);
+  assert.match(await lab.lux9("status", "--check"), /^All is sent and backed up\b.*had all changes/s);
   await lab.put("/data/late.txt", "late");
   await lab.lux9("vault", "sync", "data");
   await me.sees(/^away; data may lack/);

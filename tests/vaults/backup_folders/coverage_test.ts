@@ -99,7 +99,7 @@ Deno.test("a backup records its folder", (t) =>
       assert.equal(await named(), "notes/b/new.raw, notes/old.raw");
       assert.match(
         await on("status", "--wait", "--check"),
-        /^Changes are in sync, but .* ignored files in \S+notes\n/,
+        /^Changes are in sync, but .* ignored files in \S+notes\. Every/,
       );
       for (const what of [ada, "ada"]) {
         const { code, err } = await lux9("vault", "add", what, usb, "--home", home);

@@ -5,6 +5,8 @@ import { TestNode } from "../../support/node.ts";
 import { startNode } from "../vault_node.ts";
 import { shellIn } from "./files.ts";
 
+const ALL_IS_WELL = /^All is in sync and backed up\. Every backup of \S+ is on the same disk as the files\n/;
+
 Deno.test("the verdict on a backup folder", (t) =>
   inFolder(async (top) => {
     const sh = shellIn(top);
@@ -21,7 +23,7 @@ Deno.test("the verdict on a backup folder", (t) =>
     await on("vault", "add", ada, usb, "--exclude", "*.iso", ...key);
 
     await t.step("a synced folder in it is backed up, and the rest is named", async () => {
-      await check(0, /^All is in sync and backed up\n/);
+      await check(0, ALL_IS_WELL);
       assert.equal(await on("advise"), "");
       sh("echo 1 >ada/notes/disk.iso");
       await check(0, /no backup of some files in \S+notes\n.*leaves out disk.iso\n/s);
@@ -41,11 +43,11 @@ Deno.test("the verdict on a backup folder", (t) =>
         await on("apply", `${top}/old.yaml`);
         await check(1, /backs up \S+ada\/Tax \[2025\], although .* --exclude '\S+ada\/Tax \[2025\]'/s);
         await on("vault", "add", ada, usb, "--exclude", `${ada}/Tax [2025]`);
-        await check(0, /^All is in sync and backed up\n/);
+        await check(0, ALL_IS_WELL);
         sh("rm -r 'ada/Tax [2025]'");
         await on("apply", `${top}/before.yaml`);
         // A backup learns a folder's new settings only when the folder has started with them.
-        await check(0, /^All is in sync and backed up\n/);
+        await check(0, ALL_IS_WELL);
       },
     );
 
@@ -64,14 +66,14 @@ Deno.test("the verdict on a backup folder", (t) =>
       await on("folder", "rm", `${ada}/notes`);
       await on("rm", "-r", "/data/notes");
       assert.deepEqual((await node.json("/folders.json"))[0].backup, { exclude: ["*.iso"] });
-      await check(0, /^All is in sync and backed up\n/);
+      await check(0, ALL_IS_WELL);
     });
 
     await t.step("or until it is retired", async () => {
       await node.fails(/still synced/, "folder", "retire", ada);
       assert.match((await lux9("folder", "rm", ada, "--home", home)).err, /folder add .*folder retire/);
       await on("folder", "retire", ada);
-      await check(0, /^All is in sync and backed up\n/);
+      await check(0, ALL_IS_WELL);
     });
 
     await t.step("damage that a check has found fails it until the next one finds none", async () => {

@@ -70,6 +70,11 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
           "One pattern on each line, as in .gitignore. For a synced folder, use its .lux9ignore instead.",
         ),
         checkbox("excludeCaches", "Leave out caches", "These are folders with a CACHEDIR.TAG."),
+        checkbox(
+          "sameDisk",
+          "Allow the same disk",
+          "For a location below /media or /mnt that is meant to be on the disk of your files (--same-disk).",
+        ),
         thin(),
         text(
           "paperKey",
