@@ -5,6 +5,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkAllFail, checkRecovery, isBusy } from "./checks.ts";
 import { deleteFiles, nestRules, newName, save } from "./edits.ts";
+import { linkFolder, tearFile } from "./file_troubles.ts";
 import type { Folder } from "./folder.ts";
 import { Disk, Fault, type Machine } from "./machine.ts";
 import {
@@ -30,6 +31,8 @@ export const EVENTS: Readonly<Record<string, Event>> = {
   "apply-removal": applyRemoval,
   "unplug-folder": unplugFolder,
   "mount-inside": mountInside,
+  "link-folder": linkFolder,
+  "tear-file": tearFile,
   "hold-files": holdFiles,
   "unplug-vault": unplugVault,
   "refuse-writes": refuseWrites,
