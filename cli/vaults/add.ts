@@ -79,7 +79,8 @@ Examples:
   lux9 vault add ~/Documents /media/usb/backup --key - --take-over
   lux9 vault add photos attic
   lux9 vault add photos s3://backups/home --endpoint https://s3.example.org
-  lux9 vault add photos attic --new-key`)
+  lux9 vault add photos attic --new-key
+  lux9 vault add photos /media/usb/backup --key - --new-key`)
     .action(add);
 }
 

@@ -26,10 +26,10 @@ Deno.test("the verdict on a backup folder", (t) =>
       await check(0, ALL_IS_WELL);
       assert.equal(await on("advise"), "");
       sh("echo 1 >ada/notes/disk.iso");
-      await check(0, /no backup of some files in \S+notes\n.*leaves out disk.iso\n/s);
+      await check(0, /no backup of some files in \S+notes\. .*leaves out disk.iso\n/s);
       sh("rm ada/notes/disk.iso");
       await node.write("/data/elsewhere", "text");
-      await check(1, /data is not backed up\n.*other files: \/elsewhere\n/s);
+      await check(1, /data is not backed up\. .*other files: \/elsewhere\n/s);
       await on("rm", "/data/elsewhere");
       await on("folder", "rm", `${ada}/notes`);
       await on("rm", "-r", "/data/notes");
@@ -56,7 +56,7 @@ Deno.test("the verdict on a backup folder", (t) =>
       await on("apply", `${top}/deployed.yaml`);
       await check(
         1,
-        /ada is not backed up\n.*lux9 folder retire \S+ada,.*lux9 folder add \S+ada \/vol\/ada /s,
+        /ada is not backed up\. .*lux9 folder retire \S+ada,.*lux9 folder add \S+ada \/vol\/ada /s,
       );
       await node.fails(/no longer gets the changes of \S+ada\./, "vault", "sync");
       // Only a backup folder may contain another synced folder.
@@ -79,6 +79,7 @@ Deno.test("the verdict on a backup folder", (t) =>
     await t.step("damage that a check has found fails it until the next one finds none", async () => {
       await node.write("/vol/ada/text", randomBytes(5000).toString("hex"));
       await on("snapshot", "create", "ada", "settled");
+      await on("vault", "sync");
       sh(`cp -r ${home}/volumes/ada/packs .`);
       const overwrite = (source: string) =>
         sh(
