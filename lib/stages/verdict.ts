@@ -11,6 +11,8 @@ export interface Verdict<State> {
 export interface StandingProblem {
   readonly kind:
     | "skipped-mount"
+    | "linked-folder"
+    | "redirected-path"
     | "unconfirmed"
     | "missed-exclusion"
     | "lost-folder"

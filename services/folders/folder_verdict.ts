@@ -18,6 +18,8 @@ export interface Measurement {
   readonly gap?: Gap;
 }
 
+const LINKS_SHOWN_MAX = 10;
+
 const STALLED = `it has made no progress for more than ${STALL_MS / 1000} s. ` +
   "Check its disk, and the nodes or vaults that have its contents";
 
@@ -40,7 +42,7 @@ function stateOf(row: FolderRow, measured: Measurement | undefined): FolderState
 }
 
 export function folderProblems(row: FolderRow): StandingProblem[] {
-  const { folder, skippedMounts, missedExclusions } = row;
+  const { folder, skippedMounts, linkedFolders, redirectedPaths = [], missedExclusions } = row;
   const problems: StandingProblem[] = [];
   // Beside a failure, the question is the reason of the folder's state.
   if (row.unconfirmed && row.reason && row.state === "incomplete" && row.failures === 0) {
@@ -64,6 +66,16 @@ export function folderProblems(row: FolderRow): StandingProblem[] {
       failsSync: true,
     });
   }
+  if (linkedFolders) problems.push(linkProblem(folder, linkedFolders));
+  for (const { path, target } of redirectedPaths) {
+    problems.push({
+      kind: "redirected-path",
+      text: `was backed up as ${path}, but that now leads to ${target}, which has no backup. ` +
+        `Accept that with ${commandOf("vault", "add", folder, "VAULT")}, or back it up with this command`,
+      command: commandOf("vault", "add", path, "VAULT"),
+      failsSync: true,
+    });
+  }
   if (missedExclusions) {
     const paths = missedExclusions.map((pattern) => folder + pattern);
     const options = paths.map((path) => `--exclude ${shellWord(path)}`).join(" ");
@@ -78,4 +90,18 @@ export function folderProblems(row: FolderRow): StandingProblem[] {
     });
   }
   return problems;
+}
+
+function linkProblem(folder: string, links: NonNullable<FolderRow["linkedFolders"]>): StandingProblem {
+  const shown = links.slice(0, LINKS_SHOWN_MAX);
+  const names = shown.map(({ path, target }) => `${path} (${target})`).join(", ");
+  const more = links.length > shown.length ? ` and ${links.length - shown.length} more` : "";
+  const rules = shown.map(({ path }) => `/${escapeGlob(path)}`).join(", ");
+  return {
+    kind: "linked-folder",
+    text: `has symlinks to folders that have no backup: ${names}${more}. Back up each of those folders. ` +
+      `Or to accept that, add to ${folder}/.lux9ignore a line for each: ${rules}`,
+    command: commandOf("vault", "add", links[0].target, "VAULT"),
+    failsSync: true,
+  };
 }

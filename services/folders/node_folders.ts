@@ -25,6 +25,7 @@ import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespa
 import { checkFolder, checkPlace, type FolderLocation } from "./check_place.ts";
 import { localRealPath, realPath } from "./real_path.ts";
 import { missedExclusions } from "./missed_exclusions.ts";
+import { linkGaps } from "./links/link_gaps.ts";
 import { groupIgnored } from "./group_ignored.ts";
 import { type NestedFolder, nestedFolders } from "./nested_folders.ts";
 import { folderIn } from "./edits.ts";
@@ -306,7 +307,7 @@ export class NodeFolders {
       [...this.#declared.values()].map(async ({ entry, real, running, monitor, failure }) => {
         await monitor?.noticeMounts();
         const { folder, path, direction = "both", thin, backup } = entry;
-        const { ignoredBelow = [], ...status } = await running?.status() ??
+        const { ignoredBelow = [], outsideLinks = [], ...status } = await running?.status() ??
           idleStatus(failure === undefined ? "paused" : "failing", failure);
         const isStalled = status.state !== "failing" && await monitor?.isStalled();
         const missed = await missedExclusions(this.#options, entry);
@@ -319,6 +320,7 @@ export class NodeFolders {
           ...status,
           ...groupIgnored(real, ignoredBelow, backup ? synced : []),
           ...missed.length > 0 && { missedExclusions: missed },
+          ...await linkGaps(this.#options, { entry, real }, outsideLinks, [...this.#declared.values()]),
           ...isStalled && { isStalled },
         };
       }),

@@ -2,7 +2,7 @@ import { normalize } from "node:path";
 import { z } from "zod";
 import { EXCLUSIONS_MAX, INCLUSIONS_MAX } from "../../lib/backup_exclusions.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
-import type { FolderStatus, IgnoredNames } from "./sync/mod.ts";
+import type { FolderStatus, IgnoredNames, OutsideLink } from "./sync/mod.ts";
 
 const ABSOLUTE = z.string().max(4095).regex(/^(\/(?!\.\.?(\/|$))[^/\0]+)+$/, {
   error: "write an absolute path, without . or .. and without a slash at its end",
@@ -41,7 +41,7 @@ export type FolderEntry = NonNullable<z.output<typeof FOLDERS>>[number];
 
 /** An entry of `/folders.json`. */
 export type FolderRow =
-  & Omit<FolderStatus, "ignoredBelow">
+  & Omit<FolderStatus, "ignoredBelow" | "outsideLinks">
   & Pick<Required<FolderEntry>, "folder" | "path" | "direction">
   & Pick<FolderEntry, "thin" | "backup">
   & {
@@ -51,6 +51,10 @@ export type FolderRow =
     readonly ignoredByInner?: readonly IgnoredNames[];
     /** Of a backup folder: the exclusions whose brackets keep them from matching the path that they spell out. */
     readonly missedExclusions?: readonly string[];
+    /** Of a folder with a vault: its symlinks to the user's directories that no backup has. */
+    readonly linkedFolders?: readonly OutsideLink[];
+    /** The absolute paths by which the user has named it, and that now lead to a directory that no backup has. */
+    readonly redirectedPaths?: readonly OutsideLink[];
     /** It has changes to pass on, and has made no progress for as long as a wait allows. */
     readonly isStalled?: boolean;
   };

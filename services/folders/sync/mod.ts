@@ -16,6 +16,7 @@ export type {
   IgnoredNames,
   IncomingChange,
   Notes,
+  OutsideLink,
   RightsCursor,
   UnsyncedPath,
   UnsyncedQuery,

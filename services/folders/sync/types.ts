@@ -97,6 +97,8 @@ export interface FolderStatus {
   readonly failures: number;
   /** Mount points and Btrfs subvolumes in the folder that no ignore rule covers. Their files are not synced. */
   readonly skippedMounts?: readonly string[];
+  /** The symlinks to the user's directories outside the folder, the upper ones first. */
+  readonly outsideLinks?: readonly OutsideLink[];
   /** How many of `problems` the next confirmation would release. `reason` then says what it would do. */
   readonly unconfirmed?: number;
   /** The kind of those changes. */
@@ -119,6 +121,12 @@ export interface FolderStatus {
   readonly lacksChangeTimes?: boolean;
   /** The folder is gone from its disk, and `confirm` would fill it from the volume. */
   readonly canRefill?: boolean;
+}
+
+/** A symlink, and the real path of the directory to which it leads. */
+export interface OutsideLink {
+  readonly path: string;
+  readonly target: string;
 }
 
 /** A version that the folder had before an incoming one. */

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { announceVaultLosses, askVaults, loadFormat, vaultArgument, vaultsOf } from "./client.ts";
@@ -127,7 +128,7 @@ async function planVault(
 async function addPlanned(
   ui: FrontEnd,
   tree: Tree,
-  { source, name, plan, given, handOverKey }: Backup & { source: Source; plan: VaultPlan },
+  { source, what, name, plan, given, handOverKey }: Backup & { source: Source; plan: VaultPlan },
   { newKey, withoutMesh, renewLocks, compress, takeOver, twoWay, json }: BackupOptions,
 ): Promise<void> {
   const { volume } = source;
@@ -149,6 +150,7 @@ async function addPlanned(
     recipient,
     paperKey: given,
     replacesKey,
+    named: source.named && { path: resolve(what), folder: source.named.folder },
     isWithoutMesh: withoutMesh,
     compresses: compress,
     takesOver: takeOver,

@@ -22,6 +22,7 @@ import { homePaper, isRetiredPaper, setHomePaper } from "../home_paper.ts";
 import { unfinishedWarnings } from "../unfinished_warnings.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
+import { noteNamedPath } from "../../folders/links/named_paths.ts";
 import { realPath } from "../backup/file_system.ts";
 import { checkMounted, checkOtherDisk } from "../backup/vault_disk.ts";
 
@@ -191,6 +192,7 @@ export async function addVault(
       // A folder that is removed during its scan can then return to this volume.
       await backup.noteFolders();
     }
+    if (command.named) await noteNamedPath(vaults.host.volumes.folderOf(volume), command.named);
     // A backup that runs must not write before its folder is two-way.
     if (command.isTwoWay && !isNew) await forgetTakeover(backup);
     const takesBack = takesOver && backup.file.memory.takenOverBy !== undefined;

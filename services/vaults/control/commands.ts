@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { HEAD_SCHEMA } from "../head/mod.ts";
 import { FOLDER_ENTRY } from "../../folders/settings.ts";
+import { NAMED_PATH } from "../../folders/links/named_paths.ts";
 import { CHANGE } from "../guard/changes.ts";
 
 /** As typed, and as an absolute path in case it is a folder. A bucket has no path. */
@@ -42,6 +43,8 @@ export const COMMAND = z.discriminatedUnion("do", [
     isTwoWay: z.boolean().optional(),
     /** A folder to add or change once the vault is recorded. The node does both, so that ^C cannot come between them. */
     source: FOLDER_ENTRY.optional(),
+    /** The path by which the user has named a folder. */
+    named: NAMED_PATH.optional(),
   }),
   z.object({
     do: z.literal("sync"),

@@ -80,7 +80,7 @@ export class BaseIndex implements Disposable {
   readonly #statements = new Map<string, StatementSync>();
   #totals: { files: number; bytes: number } | undefined;
   /** Called when a path gets a new base, or the bases of another path. */
-  onSet: ((path: string, isMoved: boolean) => void) | undefined;
+  onSet: ((path: string, isMoved: boolean, kind?: Kind) => void) | undefined;
   #holds: Map<string, Hold> | undefined;
 
   /** `onChange` is called when the base of a large file at or below a path may have changed. */
@@ -161,7 +161,7 @@ export class BaseIndex implements Disposable {
     const optional = replaced ? [damaged ?? "", replaced, ...isRead ? [true] : []] : damaged ? [damaged] : [];
     const rest = JSON.stringify([hashes, content, packed(folder), packed(tree), ...optional]);
     const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
-    this.onSet?.(path, false);
+    this.onSet?.(path, false, kind);
     const totals = this.#totals;
     const row = [...split(path), ...values];
     const isNew = this.#write("INSERT OR IGNORE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...row) > 0;
@@ -227,7 +227,16 @@ export class BaseIndex implements Disposable {
 
   /** The regular files above a size, at or below a path. */
   filesLargerThan(bytes: number, path: string): string[] {
-    const select = `SELECT dir, name FROM bases WHERE kind = 'file' AND size > ${bytes}`;
+    return this.#pathsAt(path, `kind = 'file' AND size > ${bytes}`);
+  }
+
+  /** The symlinks at or below a path. */
+  symlinksAt(path: string): string[] {
+    return this.#pathsAt(path, "kind = 'symlink'");
+  }
+
+  #pathsAt(path: string, condition: string): string[] {
+    const select = `SELECT dir, name FROM bases WHERE ${condition}`;
     const rows = path === ""
       ? this.#prepared(select).all()
       : this.#prepared(`${select} AND ${BELOW} UNION ALL ${select} AND dir = ?2 AND name = ?3`).all(

@@ -44,6 +44,7 @@ import { acceptDamage } from "../bases/damage.ts";
 import { dismissSilentEdits, silentEditsNotice } from "../bases/silent_edits.ts";
 import { dismissUndoneEdits, undoneEdits } from "../bases/undone_edits.ts";
 import { noteUnfinished } from "../bases/unfinished_times.ts";
+import { OutsideLinks } from "../links/outside_links.ts";
 import { noteStop } from "../bases/rollback.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
@@ -102,6 +103,7 @@ export class FolderSync implements Watcher {
   readonly #rights = new RightsJournal();
   readonly #keptRights = new KeptRights();
   readonly #restored = new RestoredRights();
+  readonly #links = new OutsideLinks();
   readonly #onReport: () => void;
   /** The state of rights and gaps that the backups know of. */
   #reported: string | undefined;
@@ -324,6 +326,7 @@ export class FolderSync implements Watcher {
       undoneEdits: undone,
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
+      outsideLinks: this.#links.list(),
       unconfirmed: this.#unconfirmed()?.paths.length,
       question: this.#unconfirmed()?.question,
       isStarting: !this.#isScanned && !this.#failure || undefined,
@@ -528,7 +531,10 @@ export class FolderSync implements Watcher {
     const index = this.#index ??= new BaseIndex(this.#options.indexFile, (path) => this.#thin.changed(path));
     const opened = await this.#sides.open(index);
     using disk = opened.disk;
-    index.onSet = (path, isMoved) => this.#rights.touched(path, isMoved);
+    index.onSet = (path, isMoved, kind) => {
+      this.#rights.touched(path, isMoved);
+      if (isMoved || kind === "symlink") this.#links.touched(path);
+    };
     this.#rights.found(disk);
     this.#replacer.author = opened.author;
     if (this.#keys?.identity !== opened.identity) {
@@ -562,6 +568,8 @@ export class FolderSync implements Watcher {
     if (this.#contentChecks.prepare(disk, index)) this.#marks.add("", Look.FOLDER_BELOW);
     const isScan = (this.#marks.look & Look.FOLDER_BELOW) !== 0;
     if (isScan) this.#isUnwatched = disk.isShared;
+    // The target of a link can change without an event in the folder.
+    if (isScan) this.#links.touched("");
     const isFull = isScan && (this.#marks.look & Look.TREE_BELOW) !== 0;
     const wasUnwatched = this.#isUnwatched;
     if (isFull) forgetRemovedHolds(disk, index);
@@ -582,6 +590,13 @@ export class FolderSync implements Watcher {
     }
     if (this.#backlog.deletions("tree").size === 0) endContinuation(index);
     this.#unfinishedFiles = noteUnfinished(index, this.#backlog.busy.unfinished, Date.now());
+    const { excluded } = this.#options;
+    await this.#links.update(index, {
+      disk,
+      root: realPath(this.#root),
+      excluded,
+      signal: this.#stopping.signal,
+    });
     this.#rights.finish(disk);
     this.#keptRights.forgetRepaired(disk, isScan);
     if (isFull) this.#thin.changed("");

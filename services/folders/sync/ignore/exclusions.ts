@@ -6,7 +6,7 @@ import { IgnoreRules } from "./ignore_rules.ts";
 
 /** By https://bford.info/cachedir/, a regular file of this name that begins with the signature marks its directory as a cache. */
 export const CACHE_TAG = "CACHEDIR.TAG";
-const SIGNATURE = "Signature: 8a477f597d28d172789f06886806bc55";
+export const CACHE_SIGNATURE = "Signature: 8a477f597d28d172789f06886806bc55";
 
 /** The names that the settings of a backup folder leave out. No `.lux9ignore` overrides them, since other nodes may write those. */
 export class Exclusions {
@@ -34,9 +34,9 @@ export class Exclusions {
     const path = childOf(dir, CACHE_TAG);
     // A tag that cannot be read excludes nothing.
     const head = attempt(() =>
-      disk.stat(path)?.kind === "file" ? disk.head(path, SIGNATURE.length) : undefined
+      disk.stat(path)?.kind === "file" ? disk.head(path, CACHE_SIGNATURE.length) : undefined
     );
-    return head !== undefined && new TextDecoder().decode(head) === SIGNATURE;
+    return head !== undefined && new TextDecoder().decode(head) === CACHE_SIGNATURE;
   }
 }
 
