@@ -90,3 +90,19 @@ Deno.test("a large file that is saved over an unread version keeps that version"
   await settle(f);
   await f.has({ large: old, "large.conflict": `${old}more` });
 });
+
+Deno.test("a save that lacks an unread row keeps it, however similar its own row is", async () => {
+  await using lab = await FolderNode.start();
+  const table = "date;customer;amount\n2027-01-05;Jones;310.00\n";
+  const miller = `${table}2027-01-08;Miller;120.00\n`;
+  const smith = `${table}2027-01-08;Smith;75.50\n`;
+  const f = await lab.folder({ unread: table, corrected: table, generated: "last run by a\n" }).add();
+  for (const name of ["unread", "corrected"]) await f.put(name, miller);
+  await f.put("generated", "last run by b\n");
+  await settle(f);
+  Deno.readFileSync(f.at("corrected"));
+  for (const name of ["unread", "corrected"]) f.write(name, smith);
+  f.write("generated", "last run by c\n");
+  await settle(f);
+  await f.has({ unread: smith, "unread.conflict": miller, corrected: smith, generated: "last run by c\n" });
+});

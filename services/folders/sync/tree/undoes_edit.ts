@@ -24,6 +24,19 @@ export function undoesEdit(before: string, incoming: string, saved: string): boo
   return edited > 0 && surviving / edited <= SURVIVING_PART_MAX;
 }
 
+/**
+ * Whether `saved` has none of the lines that the edit added, and all that it removed. Two writers who each add a row to a table
+ * use so many equal words that `undoesEdit` takes one row for a correction of the other. It cannot be one if nobody has read that.
+ */
+export function lacksEditedLines(before: string, incoming: string, saved: string): boolean {
+  const [inBefore, inIncoming, inSaved] = [before, incoming, saved].map((text) =>
+    new Set(text.split("\n").map((line) => line.trim()).filter((line) => line !== ""))
+  );
+  const added = inIncoming.difference(inBefore);
+  return added.size > 0 && added.isDisjointFrom(inSaved) &&
+    inBefore.difference(inIncoming).isSubsetOf(inSaved);
+}
+
 /** How often each pair occurs. The start and the end of the text count as words. */
 function wordPairsOf(text: string): Map<string, number> {
   const counts = new Map<string, number>();

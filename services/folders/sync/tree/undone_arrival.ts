@@ -1,6 +1,6 @@
 import { mergeableText } from "../../../../state/tree/mod.ts";
 import type { Replaced } from "../types.ts";
-import { undoesEdit } from "./undoes_edit.ts";
+import { lacksEditedLines, undoesEdit } from "./undoes_edit.ts";
 import { hashOf } from "../entry.ts";
 import type { VolumeAccess } from "./tree_access.ts";
 
@@ -34,21 +34,29 @@ export async function undoneArrival(
   saved: Saved,
 ): Promise<Undone | undefined> {
   const { replaced = [] } = base;
-  const isUndone = replaced.some(({ digest }) => digest === saved.digest) ||
-    await undoesText(volume, base, saved);
-  if (!isUndone) return undefined;
   const isRead = base.isRead && !volume.readsFromFolders(node) || volume.wasRead(node);
+  const isUndone = replaced.some(({ digest }) => digest === saved.digest) ||
+    await undoesText(volume, base, saved, isRead);
+  if (!isUndone) return undefined;
   return isRead ? "read" : "unread";
 }
 
-async function undoesText(volume: VolumeAccess, base: Incoming, { bytes }: Saved): Promise<boolean> {
+async function undoesText(
+  volume: VolumeAccess,
+  base: Incoming,
+  { bytes }: Saved,
+  isRead: boolean,
+): Promise<boolean> {
   const saved = bytes && mergeableText(bytes);
   if (saved === undefined) return false;
   const incoming = await textOf(volume, { id: base.tree.id, size: base.size, digest: hashOf(base.hashes) });
   if (incoming === undefined) return false;
   for (const replaced of base.replaced ?? []) {
     const before = await textOf(volume, replaced);
-    if (before !== undefined && undoesEdit(before, incoming, saved)) return true;
+    if (before === undefined) continue;
+    if (undoesEdit(before, incoming, saved) || !isRead && lacksEditedLines(before, incoming, saved)) {
+      return true;
+    }
   }
   return false;
 }
