@@ -80,6 +80,8 @@ export type ErrorKind =
   | "left-exchange"
   /** A volume that was rolled back cannot merge with its vault, and no further attempt can help. */
   | "unmergeable-rollback"
+  /** A vault's disk works, but cannot read one object, as with a bad sector. A disk that is gone has the same errno. */
+  | "unreadable-object"
   /** The kernel cannot confine a process as it must be confined. */
   | "kernel-lacks-feature";
 

@@ -7,6 +7,7 @@ import { momentText } from "../base/text/field_text.ts";
 import { vaultsOf } from "../../services/jobs/vaults/client.ts";
 import { reportSynced } from "../../services/jobs/vaults/report_synced.ts";
 import { syncVaults } from "../../services/jobs/vaults/sync_vaults.ts";
+import { readText } from "../../services/vaults/vault_row.ts";
 import { judgeVault } from "../../services/vaults/vault_verdict.ts";
 import { TERMINAL } from "../base/terminal_front_end.ts";
 
@@ -82,7 +83,7 @@ async function list({ json, ...options }: ConnectAndJsonOptions): Promise<void> 
       print(visible(`${volume} in ${vault}: ${text}`));
     }
     for (const gap of gaps) print(visible(`${volume} in ${vault}: ${gapText(gap)}`));
-    for (const text of new Set([reason, row.warning, row.sameDisk])) {
+    for (const text of new Set([reason, row.warning, row.sameDisk, readText(row)])) {
       if (text) print(visible(`${volume} in ${vault}: ${text}`));
     }
     for (const { kind, text } of judgeVault(row).problems) {

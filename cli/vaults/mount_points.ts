@@ -137,6 +137,8 @@ async function serve(
 
 function workerFor({ connect, mode, paperKey, home }: Opening, folder: string): PointsWorker {
   return new PointsWorker({
+    // No node takes part, and the read itself fails if contents are lost.
+    onDamage: () => Promise.resolve(),
     ...sealedFiles(async (use) => {
       const store = await connect();
       await store.lock(folder, use === "heads" ? mode : "peek").catch((thrown) => {

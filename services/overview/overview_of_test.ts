@@ -116,7 +116,7 @@ Deno.test("overviewOf: a repaired vault warns, but has been sent everything", ()
 Deno.test("overviewOf: a vault that lacks only history is no alarm", () => {
   const reason = "The vault lacks contents of earlier versions";
   const [{ level, text }] = overviewOf({ failures: [], ...vault({ reason }) }).lines;
-  assert.deepEqual([level, text], ["ok", `backed up. ${reason}`]);
+  assert.deepEqual([level, text], ["ok", `backed up. ${reason}. Not read in full yet`]);
 });
 
 Deno.test("overviewOf: a name that has arrived without its contents is no success", () => {

@@ -50,6 +50,8 @@ const BACKUP = z.object({
     text: z.string(),
     /** It came from adding the vault with the paper key outside a mesh, and ends when the node shares the volume. */
     isOutsider: z.boolean().optional(),
+    /** A reader has reported it, and no update has looked at the objects yet. */
+    isUnconfirmed: z.boolean().optional(),
   }).optional(),
 });
 

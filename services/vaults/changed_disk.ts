@@ -38,7 +38,7 @@ export async function changedDisk(
   // A disk that has missed a change of keys is treated as an old state, which seals it for the present keys.
   const hasSameKeys = returned?.head?.paper === memory.head.paper && returned.readers === memory.readers;
   return {
-    memory: hasSameKeys ? returned : memory,
+    memory: hasSameKeys ? returned : { ...memory, scrub: returned?.scrub },
     otherDisks: [memory, ...others].slice(0, OTHER_DISKS_MAX),
   };
 }

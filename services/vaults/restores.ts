@@ -311,6 +311,7 @@ export class Restores {
     const backup = this.backupOf(place, folder);
     // A bucket's readers take no lock, so an update may commit a newer head just after this restore has read its own.
     const seenBefore = backup?.file.memory.head;
+    const beganMs = Date.now();
     const restored = await this.#with(place, folder, signal, (store) => {
       const job = {
         opener,
@@ -336,6 +337,10 @@ export class Restores {
       throw thrown;
     });
     await backup?.suspect(restored.damaged, restored.problems[0]);
+    // With another state, it may be another of the disks that take turns at this path.
+    if (readsAll && backup && restored.time === backup.file.memory.head?.time) {
+      await backup.scrubber.noteFullRead(beganMs).catch(this.host.onError);
+    }
     return restored;
   }
 

@@ -19,6 +19,10 @@ export interface VaultRow {
   readonly gaps?: readonly Gap[];
   /** The date of the vault's state; absent before its first upload is complete. */
   readonly time?: string;
+  /** All that the vault had at this time has been read back since. Absent until that has happened once. */
+  readonly readTime?: string;
+  /** How far the node is with reading it back, while it does. */
+  readonly readPercent?: number;
   /** The end of the paper key's recipient, which tells keys apart. */
   readonly paperKey?: string;
   /** How long it keeps restore points. */
@@ -67,6 +71,13 @@ export interface VaultRisk {
   readonly kind: "guest-key" | "object-lock";
   readonly text: string;
   readonly command: string;
+}
+
+/** Says when all of a vault was last read. Undefined until it has a state. */
+export function readText({ time, readTime, readPercent }: VaultRow): string | undefined {
+  if (time === undefined) return undefined;
+  const last = readTime ? `Last read in full on ${readTime.slice(0, 10)}` : "Not read in full yet";
+  return readPercent === undefined ? last : `${last} (reading, ${readPercent} % done)`;
 }
 
 /** A vault is not current while changes wait in an earlier stage. A copy that cannot be asked is like one that is away. */

@@ -157,6 +157,7 @@ const LONG_DATA_SUITES: readonly string[] = [
   "tests/vaults/bucket_test.ts",
   "tests/vaults/cache_test.ts",
   "tests/vaults/claims_test.ts",
+  "tests/vaults/damage_test.ts",
   "tests/vaults/evicted_files_test.ts",
   "tests/vaults/fetches_test.ts",
   "tests/vaults/folder_source_test.ts",

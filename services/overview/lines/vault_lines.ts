@@ -3,6 +3,7 @@ import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { commandOf } from "../../../lib/text/lux9_command.ts";
 import type { VolumeHealth } from "../../advice/mod.ts";
 import type { VaultRow } from "../../vaults/mod.ts";
+import { readText } from "../../vaults/vault_row.ts";
 import type { VaultState } from "../../vaults/vault_verdict.ts";
 import type { Facts } from "../facts.ts";
 import { levelBehind, type Line, vaultLineName, worst } from "../line.ts";
@@ -68,11 +69,13 @@ function wordingOf(row: VaultRow, state: VaultState, measured: VolumeHealth | un
     case "current": {
       const twoWay = commandOf("vault", "add", volume, vault, "--two-way");
       const oneWay = row.isOneWay && `To let another machine sync through it: ${twoWay}`;
-      if (!state.absence) return { level: "ok", text: sentences(storedText(row, measured), oneWay) };
+      if (!state.absence) {
+        return { level: "ok", text: sentences(storedText(row, measured), readText(row), oneWay) };
+      }
       const text = `${state.absence}, and nothing has changed since its last backup`;
       return {
         level: "ok",
-        text: sentences(text, row.warning, oneWay),
+        text: sentences(text, row.warning, readText(row), oneWay),
         ...row.warning && { isWarning: true },
       };
     }

@@ -4,7 +4,7 @@ import { Serial } from "../../../lib/async/serial.ts";
 import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import { claimOf, upgradeRefusal } from "../head/mod.ts";
+import { claimOf, type Damage, damageText, upgradeRefusal } from "../head/mod.ts";
 import { incarnationOf, runJob, type UpdateJob, volumeFacts } from "../job/mod.ts";
 import { lockWhenFree, type VaultStore, Watchdog } from "../store/mod.ts";
 import { type BackupFile, backupName, writeBackup } from "../backup_file.ts";
@@ -26,6 +26,7 @@ import {
 } from "./backup_rules.ts";
 import { ObjectLocks } from "./object_locks.ts";
 import { Schedule } from "./schedule.ts";
+import { Scrubber } from "./scrubber.ts";
 import { exclusionsOf, type SourceFolder, sourceFolders } from "./source_folders.ts";
 import { storedRecordsOf, withLatestRecord } from "./stored_records.ts";
 import { VaultAccess } from "./vault_access.ts";
@@ -35,8 +36,8 @@ import { sighting, VaultAbsent, withDisk } from "./vault_disk.ts";
 import { watchFolderCalls } from "./folder_calls.ts";
 import { lockWatch, watchedStore } from "./watched_store.ts";
 
-/** An audit lists all objects, and reads this many. */
-const AUDIT_OBJECTS = 8;
+/** `vault sync` lists all objects, and reads this many. */
+const SYNC_OBJECTS = 8;
 
 const OPENING_MS = 15_000;
 const LOOK_MS = 100;
@@ -74,6 +75,7 @@ export type Request =
 export class Backup {
   readonly access: VaultAccess;
   readonly locks: ObjectLocks;
+  readonly scrubber: Scrubber;
   /** Watches the calls of the running update on the vault. */
   readonly watchdog: Watchdog = new Watchdog();
   readonly #updating = new Serial();
@@ -88,7 +90,10 @@ export class Backup {
       writers: this.access.members()?.writers,
       self: incarnationOf(store),
     }),
+    onDamage: (damage) => this.noteDamage(damage),
   });
+  /** Objects that readers have found damaged, and that are not in the memory yet. */
+  readonly #suspects = new Set<string>();
   /** The heads that the vault had when this node last found it changed. */
   foundHeads: readonly string[] = [];
   /** A command is about to make the volume rely on this vault. */
@@ -124,6 +129,16 @@ export class Backup {
   ) {
     this.access = new VaultAccess(host, this, homeSecret);
     this.locks = new ObjectLocks(host.buckets, this, this.#stop.signal);
+    this.scrubber = new Scrubber({
+      work,
+      signal: this.#stop.signal,
+      file: () => this.file,
+      isUpdating: () => this.#transferredBytes !== undefined,
+      peek: (signal) => this.access.peek(signal),
+      save: (scrub) => this.save({ memory: { ...this.file.memory, scrub } }),
+      onDamage: (damage) => this.suspect([...damage.keys()], damageText(damage)!),
+      onError: (errno, text) => this.#report(errno, text),
+    });
   }
 
   get name(): string {
@@ -152,8 +167,13 @@ export class Backup {
     if (this.isFirstUpload) this.#holdUpdates(this.#resumeFirstScan());
     void this.#schedule.run(
       this.file.place,
-      () =>
-        this.#run().then(() => "done", () => this.#lastError?.state === "failed" ? "failed" : "unreachable"),
+      async () => {
+        const isDone = await this.#run().then(() => true, () => false);
+        if (!isDone && this.#lastError?.state !== "failed") return "unreachable";
+        // A vault that takes no more changes, as on a full disk, still has its restore points.
+        this.scrubber.resume();
+        return isDone ? "done" : "failed";
+      },
       this.#stop.signal,
     );
   }
@@ -207,7 +227,8 @@ export class Backup {
   async sync(request: Request = {}): Promise<{ incidents: string[]; gaps: Gap[] }> {
     // The run reports a volume that does not open.
     const last = await this.#volume().then(({ log }) => log.last, () => 0);
-    const incidents = await this.#runForCommand({ audit: AUDIT_OBJECTS, checkpoints: "to free", ...request });
+    const incidents = await this.#runForCommand({ audit: SYNC_OBJECTS, checkpoints: "to free", ...request });
+    if (request.audit !== 0) incidents.push(...await this.#scrubAfterSync());
     await this.locks.keepNow();
     if (this.access.isGuestOfNode) await this.#awaitUpload();
     if (!this.#hasChanges()) return { incidents, gaps: [] };
@@ -240,18 +261,36 @@ export class Backup {
     return await this.sync({ upgrades: true });
   }
 
-  /** Reports damage that a check or a restore found. The next update reads these objects, and repairs them. */
+  /** Marks the vault at once. The next update reads these objects, and repairs them. Resolves when that is sure. */
   async suspect(objects: readonly string[], reason: string): Promise<void> {
-    const known = new Set(this.file.memory.head?.damaged);
-    if (objects.every((name) => known.has(name))) return;
+    if (await this.#mark(objects, reason)) await this.#queueRepair();
+  }
+
+  /** As `suspect`, but does not wait for a running update, which may itself be waiting for the reader. */
+  async noteDamage(damage: Damage): Promise<void> {
+    if (await this.#mark([...damage.keys()], damageText(damage)!)) void this.#queueRepair();
+  }
+
+  /** Returns false if the damage is known already. */
+  async #mark(objects: readonly string[], reason: string): Promise<boolean> {
+    const { memory, isRemoved } = this.file;
+    const known = new Set([...memory.head?.damaged ?? [], ...memory.damaged ?? [], ...this.#suspects]);
+    if (isRemoved || this.#stop.signal.aborted || objects.every((name) => known.has(name))) return false;
+    for (const name of objects) this.#suspects.add(name);
+    // On a full disk the mark stays in memory.
+    await this.#notice(reason, { isUnconfirmed: true }).catch(this.host.onError);
+    return true;
+  }
+
+  /** A running update has its own copy of the memory, so the suspects get there after it. */
+  async #queueRepair(): Promise<void> {
     await this.#updating.run(async () => {
       const { memory, isRemoved } = this.file;
-      if (isRemoved || this.#stop.signal.aborted) return;
+      if (isRemoved || this.#suspects.size === 0) return;
+      const damaged = [...this.#suspects.union(new Set(memory.damaged))];
+      this.#suspects.clear();
       this.#lastVaultState = undefined;
-      await this.save({
-        memory: { ...memory, damaged: [...new Set([...memory.damaged ?? [], ...objects])] },
-      });
-      await this.#notice(reason);
+      await this.save({ memory: { ...memory, damaged } });
     }).catch(this.host.onError);
     this.wake();
   }
@@ -273,7 +312,7 @@ export class Backup {
     while (this.#transferredBytes !== undefined && this.file.memory.isFreeing) await pause(LOOK_MS);
     return await this.#evicting.run(() => {
       const { isFreeing, damaged } = this.file.memory;
-      if (isFreeing || damaged) {
+      if (isFreeing || damaged || this.#suspects.size > 0) {
         throw new NineError("EAGAIN", this.#lastError?.reason ?? "its last update has not ended well");
       }
       return cache.evict(this.reader);
@@ -315,7 +354,7 @@ export class Backup {
       await within(LAST_MS, this.#run().catch(() => {}));
     }
     this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));
-    await Promise.all([this.#updating.idle, this.reader.ended, this.locks.running]);
+    await Promise.all([this.#updating.idle, this.reader.ended, this.locks.running, this.scrubber.ended]);
     this.#store?.forget();
   }
 
@@ -352,6 +391,16 @@ export class Backup {
       isKeepingUp: this.#isKeepingUp,
     });
     return this.locks.addTo(withDisk(row, this.file, this.#absence));
+  }
+
+  /** Without a running node, only commands can read the vault back. Returns the incidents of a repair. */
+  async #scrubAfterSync(): Promise<string[]> {
+    if (this.host.isLasting) {
+      if ("path" in this.file.place) this.scrubber.release();
+      return [];
+    }
+    await this.scrubber.stepNow();
+    return this.file.memory.damaged ? await this.#runForCommand({}) : [];
   }
 
   /** Gives a member that is online some time to store a guest's changes. */
@@ -557,7 +606,8 @@ export class Backup {
         lockWatch(place),
       );
       const beganMs = performance.now();
-      const job = await this.#prepareJob(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
+      const job = await this.#prepareJob(store, { ...isAudit && { audit: 0 }, ...request });
+      const startMs = Date.now();
       this.#appliedAtStart = store.index.applied;
       this.#seqAtStart = store.index.seq;
       try {
@@ -565,6 +615,7 @@ export class Backup {
       } finally {
         if (request === undefined) this.#schedule.rest(beganMs);
       }
+      if (!job.onlyBegins) await this.#noteFindings(job, incidents, startMs);
       await this.#judgeLacking(store, { wasAudit: job.audit !== undefined });
       const storedRecords = job.volume.isThin && this.#hasOfferedAll && withLatestRecord(this.file);
       if (storedRecords) await this.save({ storedRecords });
@@ -577,6 +628,18 @@ export class Backup {
       if (seen) await this.save(seen);
     } finally {
       vault.close();
+    }
+  }
+
+  /** Records what an update that has ended well, and began at `startMs`, has shown about the vault's objects. */
+  async #noteFindings(job: UpdateJob, incidents: readonly string[], startMs: number): Promise<void> {
+    const hasReadAll = job.audit === Infinity;
+    if (hasReadAll) await this.scrubber.noteFullRead(startMs).catch(this.host.onError);
+    const { incident, memory: { head } } = this.file;
+    if (!incident || incidents.length > 0 || this.#suspects.size > 0) return;
+    if (hasReadAll && !head?.damaged && !incident.isOutsider) await this.save({ incident: undefined });
+    else if (incident.isUnconfirmed && job.memory.damaged) {
+      await this.#notice(`${incident.text}. A second look found nothing left to repair`);
     }
   }
 
@@ -617,7 +680,8 @@ export class Backup {
       remember: async (memory) => {
         const paper = this.file.memory.head?.paper;
         if (paper && paper !== memory.head?.paper) await retirePaper(this.host.folder, paper);
-        await this.save({ memory, incarnation: job.volume.incarnation });
+        const { scrub } = this.file.memory;
+        await this.save({ memory: { ...memory, scrub }, incarnation: job.volume.incarnation });
         if (memory.isFreeing) await this.#evicting.idle;
         else if (store.cache.isDue) this.onStored();
       },
@@ -625,7 +689,7 @@ export class Backup {
         // A notice that continues the last one, as with its repair, replaces it.
         if (incidents.length > 0 && text.startsWith(incidents.at(-1)!)) incidents.pop();
         incidents.push(text);
-        return this.#notice(text, job.paperKey !== undefined && !job.members);
+        return this.#notice(text, { isOutsider: job.paperKey !== undefined && !job.members });
       },
       onBytes: (bytes) => this.#transferredBytes = (this.#transferredBytes ?? 0) + bytes,
     });
@@ -701,9 +765,9 @@ export class Backup {
     this.#lastError = failure;
   }
 
-  async #notice(text: string, isOutsider?: boolean): Promise<void> {
+  async #notice(text: string, facts: { isOutsider?: boolean; isUnconfirmed?: boolean } = {}): Promise<void> {
     if (text !== this.file.incident?.text || this.#lastError === undefined) this.#report(Errno.EIO, text);
-    await this.save({ incident: { time: Math.floor(Date.now() / 1000), text, isOutsider } });
+    await this.save({ incident: { time: Math.floor(Date.now() / 1000), text, ...facts } });
   }
 
   #report(errno: number, text: string): void {

@@ -7,6 +7,7 @@ import type { VaultRow } from "../vault_row.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import { readinessOf, upgradeAdvice } from "../format_upgrade.ts";
 import { guestRisks } from "./guest_risks.ts";
+import { percentRead } from "./scrub_rules.ts";
 
 /** Why the last update did not succeed. */
 export interface BackupFailure {
@@ -39,7 +40,7 @@ interface BackupState {
 
 /** The row of a backup in `/vaults`. */
 export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState): VaultRow {
-  const { volume, place, memory: { head, takenOverBy }, incident } = file;
+  const { volume, place, memory: { head, takenOverBy, scrub }, incident } = file;
   const { store, hasOfferedAll, isLackingJudged, isSettled, takesEvicted, bytes, trouble } = state;
   const isAway = "node" in place && host.mesh()?.peer(place.node)?.way === "away";
   const date = (sec: number) => new Date(sec * 1000).toISOString();
@@ -67,6 +68,8 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
     // This holds while the vault is away too.
     ...takenOverBy !== undefined && { state: "failed", reason: takenOverText(takenOverBy) },
     ...head?.checkpoint && { time: date(head.time) },
+    ...scrub?.readMs !== undefined && { readTime: new Date(scrub.readMs).toISOString() },
+    ...scrub?.pass && { readPercent: percentRead(scrub) },
     ..."bucket" in place && { requests: host.buckets.requestsOf(place) },
     ...head && { paperKey: paperName(head.paper) },
     ...head?.archive && { retention: head.retention },

@@ -18,7 +18,7 @@ export interface AuditFacts {
   readonly hasDamage: boolean;
 }
 
-/** Whether the next update lists all objects, and reads a few. */
+/** Whether the next update lists all objects. */
 export function isAuditDue({ sinceAuditMs, isBounded, hasOfferedAll, hasDamage }: AuditFacts): boolean {
   const mayFindContents = isBounded && !hasOfferedAll && !hasDamage;
   return sinceAuditMs > (mayFindContents ? LACKING_AUDIT_MS : AUDIT_MS);

@@ -1,6 +1,7 @@
 import { Serial } from "../../../lib/async/serial.ts";
 import { errorKindOf, NineError } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
+import type { Damage } from "../head/mod.ts";
 import { type Known, type ReadJob, runJob, type SpareWorker } from "../job/mod.ts";
 import { type VaultStore, Watchdog } from "../store/mod.ts";
 
@@ -20,6 +21,7 @@ export interface VaultReaderOptions {
     signal: AbortSignal,
   ): Promise<{ vault: VaultStore; store: VolumeStore; job: ReadJob; spare: SpareWorker }>;
   known(store: VolumeStore): Known;
+  onDamage?(damage: Damage): Promise<void>;
 }
 
 interface Run {
@@ -131,7 +133,7 @@ export class VaultReader {
   }
 
   async #serve(run: Run): Promise<void> {
-    const { signal, stallMs, open, known } = this.options;
+    const { signal, stallMs, open, known, onDamage } = this.options;
     const { vault, store, job, spare } = await this.#watchdog.watch(open(signal), { stallMs });
     const watch = <T>(call: Promise<T>) =>
       this.#watchdog.watch(call, { stallMs, movedMs: () => vault.movedMs });
@@ -140,6 +142,7 @@ export class VaultReader {
       await runJob("read", job, {
         signal,
         spare,
+        onDamage,
         exchange: () => store.exchange(),
         known: () => Promise.resolve(known(store)),
         store: {

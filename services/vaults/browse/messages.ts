@@ -1,5 +1,5 @@
 import type { Entry } from "../archive/entry.ts";
-import type { Head } from "../head/mod.ts";
+import type { Damage, Head } from "../head/mod.ts";
 import type { SealedFiles } from "./sealed_files.ts";
 import type { PointFacts } from "../../../faces/client/history/mod.ts";
 
@@ -43,4 +43,6 @@ export interface PointsHost extends SealedFiles {
   access(): Promise<Access>;
   /** Makes a private folder. */
   scratch(): Promise<string>;
+  /** Reports objects that the vault's present head needs. */
+  onDamage(damage: Damage): Promise<void>;
 }

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { NineError } from "../../../os/mod.ts";
 import { isFolder, unpackEntry } from "../archive/entry.ts";
-import type { Head, Point } from "../head/mod.ts";
+import type { Damage, Head, Point } from "../head/mod.ts";
 import { pointsByName } from "../points/point_names.ts";
 import { RestorePoints } from "../points/restore_points.ts";
 import { isFileName } from "./file_name.ts";
@@ -52,6 +52,11 @@ export class OpenVolume implements AsyncDisposable {
     volume.#index = volume.#stack.use(new NameIndex(isSmall ? undefined : await scratch()));
     stack.move();
     return volume;
+  }
+
+  /** The damage that it has met since the last `follow`. */
+  get damage(): Damage {
+    return this.#points.vault.objects.damage;
   }
 
   /** A vault from before format 3 has its points recovered anew for each head. */

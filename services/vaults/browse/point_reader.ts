@@ -19,6 +19,8 @@ export class PointReader implements PointCalls {
   #volume: OpenVolume | undefined;
   #head: Head | undefined;
   #nextLookMs = 0;
+  /** The damaged objects of `#head` that the host knows of. */
+  readonly #reported = new Set<string>();
 
   constructor(readonly host: PointsHost) {
     this.#watch = new HeadWatch(host);
@@ -54,8 +56,12 @@ export class PointReader implements PointCalls {
         const head = performance.now() < this.#nextLookMs ? undefined : await this.#watch.present();
         try {
           if (head) await this.#follow(head);
-          return await act(this.#volume!);
+          const result = await act(this.#volume!);
+          // A read also succeeds from a changed pack, or from a spare.
+          await this.#reportDamage();
+          return result;
         } catch (thrown) {
+          await this.#reportDamage();
           const mayRetry = errnoOf(thrown) === Errno.EIO && tries < TRIES_MAX;
           if (!mayRetry || await this.#watch.present() === this.#head) throw thrown;
           this.#nextLookMs = 0;
@@ -64,8 +70,18 @@ export class PointReader implements PointCalls {
     });
   }
 
+  /** Only while the head is in force, since the writer of a later one deletes objects on purpose. */
+  async #reportDamage(): Promise<void> {
+    const met = new Map(this.#volume?.damage.entries().filter(([name]) => !this.#reported.has(name)));
+    // A vault that has gone away is not damaged.
+    if (met.size === 0 || await this.#watch.present().catch(() => undefined) !== this.#head) return;
+    for (const name of met.keys()) this.#reported.add(name);
+    await this.host.onDamage(met);
+  }
+
   async #follow(head: Head): Promise<void> {
     const beganMs = performance.now();
+    if (head !== this.#head) this.#reported.clear();
     this.#head = head;
     if (!this.#volume?.canFollow(head)) await this.#closeVolume();
     this.#volume ??= await OpenVolume.open(this.host, head);

@@ -14,6 +14,7 @@ const POINTS = { path: "" };
 
 function browse(world: World, access: Access = { paperKey: world.paperKey }) {
   const fetched: { name: string; bytes: number }[] = [];
+  const damage: string[] = [];
   const files = sealedFiles(async () => {
     const store = world.connect();
     await store.lock(FOLDER, "peek");
@@ -26,6 +27,7 @@ function browse(world: World, access: Access = { paperKey: world.paperKey }) {
       return files.get(name);
     },
     access: () => Promise.resolve(access),
+    onDamage: (met) => Promise.resolve(void damage.push(...met.values())),
     scratch: () => Deno.makeTempDir({ dir: world.root }),
   });
   const find = async (point: string, name: string) =>
@@ -35,6 +37,7 @@ function browse(world: World, access: Access = { paperKey: world.paperKey }) {
   return {
     reader,
     fetched,
+    damage,
     find,
     read,
     text: async (point: string, name: string) =>
@@ -73,6 +76,7 @@ Deno.test("a read fetches only its packs, and fails for as long as one is damage
     [() => Deno.removeSync(pack), repair],
     [() => Deno.renameSync(world.folder, away), () => Deno.renameSync(away, world.folder)],
   ];
+  const reports = [];
   for (const [harm, undo] of faults) {
     await using tree = browse(world);
     await tree.find("latest", "film");
@@ -81,7 +85,9 @@ Deno.test("a read fetches only its packs, and fails for as long as one is damage
     undo();
     await tree.reader.expire();
     assert.equal((await tree.read(film, 7_000_000, 1))[0], bytes[7_000_000]);
+    reports.push(tree.damage);
   }
+  assert.deepEqual(reports, [["changed"], ["missing"], []]);
 });
 
 Deno.test("a reader follows a vault through backups, the upgrade of its format, and pruning", async () => {

@@ -1,5 +1,5 @@
 import { DatabaseSync } from "node:sqlite";
-import { chunkIds, decodeDescriptor, type IdOf } from "../../../state/chunks/mod.ts";
+import { chunkIds, decodeDescriptor, type IdOf, isSameId } from "../../../state/chunks/mod.ts";
 import type { LackingFiles } from "../../../state/clone/mod.ts";
 import { IndexWriter, metaOf, nodesIn } from "../../../state/store/mod.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
@@ -19,13 +19,17 @@ export async function checkContents(
 ): Promise<{ bytes: number; lacking: LackingFiles }> {
   using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
   const chunks = await vault.chunks();
-  if (readsAll) await verifyPacks(vault, chunkIds(metaOf(db, "key") as Uint8Array), checked);
+  const idOf = chunkIds(metaOf(db, "key") as Uint8Array);
+  if (readsAll) await verifyPacks(vault, idOf, checked);
   await vault.audit(readsAll ? Infinity : 0, new Set(vault.head.damaged));
   const followsLists = readsAll || vault.objects.damage.size + vault.head.lacking.length > 0;
 
   async function isStored(piece: Piece, entered: Set<string>): Promise<boolean> {
     if (piece.depth === 0 || !followsLists || entered.has(keyOf(piece.id))) {
-      return chunks.placesOf(piece.id).length > 0;
+      if (chunks.placesOf(piece.id).length > 0) return true;
+      // Most chunks of a changed pack are whole.
+      const salvaged = await chunks.read(piece.id);
+      return salvaged !== undefined && isSameId(idOf(salvaged), piece.id);
     }
     entered.add(keyOf(piece.id));
     const list = await chunks.read(piece.id);

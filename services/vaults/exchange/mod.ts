@@ -12,3 +12,4 @@ export type { UpdateHost, UpdateJob } from "./update/update_job.ts";
 export { type Known, type ReadHost, type ReadJob, serveReads } from "./serve_reads.ts";
 export { recoverPoints } from "./recover_points.ts";
 export { previewPrune, type PrunePreviewJob } from "./preview_prune.ts";
+export { scrub, type Scrubbed, type ScrubJob } from "./scrub.ts";

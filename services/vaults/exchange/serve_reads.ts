@@ -2,7 +2,7 @@ import { Serial } from "../../../lib/async/serial.ts";
 import { NineError } from "../../../os/mod.ts";
 import { packMessage, unpackMessage } from "../../../state/sync/mod.ts";
 import { identityOf } from "../format/mod.ts";
-import { claimOf, type Head, mayReadFrom } from "../head/mod.ts";
+import { claimOf, type Damage, type Head, mayReadFrom, refsOf } from "../head/mod.ts";
 import { Conversation, type Replica } from "./conversation.ts";
 import { repliesTo } from "./uploads.ts";
 import { Catalog, findHead, type LockedStore, Objects, StoredChunks } from "../objects/mod.ts";
@@ -26,6 +26,8 @@ export interface ReadHost {
   readonly store: LockedStore;
   readonly replica: Replica;
   known(): Promise<Known>;
+  /** Reports objects that the vault's present head needs. */
+  onDamage?(damage: Damage): Promise<void>;
   /** Takes the answer to the last question, and waits for the next: which of these chunks may the replica evict? */
   nextQuestion(answer?: readonly boolean[] | string): Promise<readonly Uint8Array[] | undefined>;
 }
@@ -37,6 +39,7 @@ export async function serveReads(job: ReadJob, host: ReadHost): Promise<void> {
   const chunks = new StoredChunks(catalog, () => first?.archive?.chunkKey);
   const identities = job.secrets.map(identityOf);
   const turn = new Serial();
+  const reported = new Set<string>();
   using talk = await Conversation.begin(host.replica, { do: "fetch", isVault: true });
   await Promise.race([answerReplica(), answerNode()]);
 
@@ -47,9 +50,22 @@ export async function serveReads(job: ReadJob, host: ReadHost): Promise<void> {
     const { head, by } = (await findHead(host.store, identities)).opened ??
       (await findHead(host.store, identities)).opened ?? {};
     const isTrusted = head && mayReadFrom({ head, by: by! }, { seen, writers });
+    const met = unreported();
     catalog.objects.damage.clear();
     await catalog.follow((isTrusted ? head : seen)?.catalog ?? []);
+    if (isTrusted && met.size > 0) await report(met, head);
     return isTrusted ? head : undefined;
+  }
+
+  function unreported(): Damage {
+    return new Map(catalog.objects.damage.entries().filter(([name]) => !reported.has(name)));
+  }
+
+  /** An object that the present head does not need may have been deleted on purpose. */
+  async function report(met: Damage, head: Head): Promise<void> {
+    const needed = [...refsOf(head), ...catalog.packs].filter(({ name }) => met.has(name));
+    for (const { name } of needed) reported.add(name);
+    if (needed.length > 0) await host.onDamage?.(new Map(needed.map(({ name }) => [name, met.get(name)!])));
   }
 
   async function answerReplica(): Promise<void> {
@@ -62,6 +78,8 @@ export async function serveReads(job: ReadJob, host: ReadHost): Promise<void> {
       const read = async (id: Uint8Array) =>
         await chunks.read(id) ?? (await (refreshed ??= turn.run(refresh)), await chunks.read(id));
       for await (const reply of repliesTo(want.ids, read)) await talk.send(packMessage(reply));
+      // A read also succeeds from a changed pack, or from a second one.
+      if (unreported().size > 0) await turn.run(refresh);
     }
   }
 

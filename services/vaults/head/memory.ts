@@ -1,6 +1,18 @@
 import { z } from "zod";
 import { type Head, HEAD_SCHEMA, VECTOR } from "./head.ts";
 
+const SCRUB_PROGRESS = z.object({
+  /** When the next step may begin. */
+  dueMs: z.number(),
+  /** The start of the last complete pass. */
+  readMs: z.number().min(0).max(8e15).optional(),
+  /** The pass under way, and the last object that it has read. */
+  pass: z.object({ beganMs: z.number(), after: z.string().regex(/^[0-9a-f]{0,32}$/) }).optional(),
+});
+
+/** How far this node has read a vault's objects back. */
+export type ScrubProgress = z.infer<typeof SCRUB_PROGRESS>;
+
 export const MEMORY = z.object({
   /** The last head that this node trusted, and its name in the vault. */
   head: HEAD_SCHEMA.optional(),
@@ -31,6 +43,8 @@ export const MEMORY = z.object({
   snapshots: z.string().optional(),
   /** Objects that were found damaged. Each update reads them first, until one has ended well. */
   damaged: z.array(z.string()).optional(),
+  /** Only the main isolate changes this. It is here because each disk that takes turns has its own. */
+  scrub: SCRUB_PROGRESS.optional(),
   /** This node's last checkpoint lacks chunks that are damaged here. */
   hasUnreadable: z.boolean().optional(),
   /** How often the replica had deleted history by this node's last checkpoint. */

@@ -40,3 +40,5 @@ export {
 export { checkNoOtherSource, takenOverBy, takenOverText } from "./source.ts";
 export { copiesOf, type Ref } from "./fields.ts";
 export { type Readiness, unreadyNodes, upgradeRefusal } from "./readiness.ts";
+export { type Damage, damageText } from "./damage.ts";
+export type { ScrubProgress } from "./memory.ts";

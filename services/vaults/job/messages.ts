@@ -8,6 +8,8 @@ import type {
   ReadJob,
   Restored,
   RestoreJob,
+  Scrubbed,
+  ScrubJob,
   UpdateHost,
   UpdateJob,
 } from "../exchange/mod.ts";
@@ -20,6 +22,7 @@ export interface Jobs {
   restore: [RestoreJob, Restored];
   previewPrune: [PrunePreviewJob, Point[]];
   read: [ReadJob, void];
+  scrub: [ScrubJob, Scrubbed];
 }
 
 /** The functions of the main isolate that a job calls. A port is an exchange with the volume. */
@@ -27,7 +30,7 @@ export interface Calls
   extends
     LockedStore,
     Pick<UpdateHost, "remember" | "notice" | "pass" | "scanEnds">,
-    Pick<ReadHost, "known" | "nextQuestion"> {
+    Pick<ReadHost, "known" | "nextQuestion" | "onDamage"> {
   openPort(): Promise<number>;
   writePort(port: number, frame: Frame): Promise<void>;
   readPort(port: number): Promise<Frame | undefined>;

@@ -11,8 +11,10 @@ import type { SpareWorker } from "./spare_worker.ts";
 /** After an abort, a job has this long to close its files before its Worker is ended. */
 const UNWIND_MS = 3000;
 
-export interface JobHost
-  extends Partial<Pick<Calls, "remember" | "notice" | "pass" | "scanEnds" | "known" | "nextQuestion">> {
+export interface JobHost extends
+  Partial<
+    Pick<Calls, "remember" | "notice" | "pass" | "scanEnds" | "known" | "nextQuestion" | "onDamage">
+  > {
   readonly store: LockedStore;
   readonly signal: AbortSignal;
   readonly spare?: SpareWorker;
@@ -56,6 +58,7 @@ export async function runJob<Kind extends keyof Jobs>(
     scanEnds: () => host.scanEnds!(),
     known: () => host.known!(),
     nextQuestion: (answer) => host.nextQuestion!(answer),
+    onDamage: async (damage) => await host.onDamage?.(damage),
     async openPort() {
       const port = await host.exchange!();
       if (isOver) port.close();

@@ -10,6 +10,8 @@ import {
   type ReadJob,
   restore,
   type RestoreJob,
+  scrub,
+  type ScrubJob,
   serveReads,
   update,
   type UpdateJob,
@@ -55,7 +57,14 @@ const JOBS = {
     if (job.uploadsEarly) collectGarbage();
   },
   read: (job: ReadJob) =>
-    serveReads(job, { store: main, replica, known: main.known, nextQuestion: main.nextQuestion }),
+    serveReads(job, {
+      store: main,
+      replica,
+      known: main.known,
+      nextQuestion: main.nextQuestion,
+      onDamage: main.onDamage,
+    }),
+  scrub: (job: ScrubJob) => scrub(job, main),
   describe: (opener: Opener) => describe(main, opener),
   previewPrune: (job: PrunePreviewJob) => previewPrune(job, main),
   restore: (job: RestoreJob) => restore(job, main),

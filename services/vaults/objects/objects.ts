@@ -1,6 +1,6 @@
-import { ignoreErrno, NineError } from "../../../os/mod.ts";
+import { errorKindOf, ignoreErrno, NineError } from "../../../os/mod.ts";
 import { seal, unseal, unsealAsItIs } from "../format/mod.ts";
-import { copiesOf, type Ref } from "../head/mod.ts";
+import { copiesOf, damageText, type Ref } from "../head/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
 import { freeNow } from "../../../lib/free_now.ts";
 import { expand, halve } from "./halve.ts";
@@ -87,8 +87,13 @@ export class Objects {
 
   /** Reads an object only to note whether it is sound. */
   async check(ref: Ref): Promise<void> {
-    const bytes = await this.read(ref);
-    if (bytes) freeNow(bytes.buffer);
+    try {
+      const bytes = await this.read(ref);
+      if (bytes) freeNow(bytes.buffer);
+    } catch (thrown) {
+      if (errorKindOf(thrown) !== "unreadable-object") throw thrown;
+      this.noteRead(ref.name, "missing");
+    }
   }
 
   /** Throws Damaged, which names the object by `what`. */
@@ -163,12 +168,7 @@ export class Objects {
 
   /** A sentence about the damage so far; undefined if there is none. */
   get damageText(): string | undefined {
-    const counts = Map.groupBy(this.damage.values(), (kind) => kind);
-    const parts = Array.from(
-      counts,
-      ([kind, { length }]) => `${length} ${length === 1 ? "object is" : "objects are"} ${kind}`,
-    );
-    return parts.length === 0 ? undefined : `In the vault, ${parts.join(" and ")}`;
+    return damageText(this.damage);
   }
 
   async #put(name: string, sealed: Uint8Array): Promise<void> {

@@ -1,5 +1,5 @@
 import { spaceAt } from "../../../os/libc/disk_space.ts";
-import { ignoreErrno, NineError, syncFile } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, SpecificError, syncFile } from "../../../os/mod.ts";
 import {
   FOLDER,
   GROUPS,
@@ -114,9 +114,15 @@ export class FolderStore implements VaultStore {
       throw new NineError("ENOENT", "The vault's folder is gone: mount its disk");
     }
     // Nothing else was ever written, and a fifo would block.
-    return stat.isFile && stat.size <= OBJECT_BYTES_MAX
-      ? await ignoreErrno(["ENOENT"], Deno.readFile(path))
-      : new Uint8Array();
+    if (!stat.isFile || stat.size > OBJECT_BYTES_MAX) return new Uint8Array();
+    try {
+      return await ignoreErrno(["ENOENT"], Deno.readFile(path));
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.EIO) throw thrown;
+      // A disk that was pulled out fails this too.
+      await syncFile(this.#folder("read"));
+      throw new SpecificError("EIO", `The disk cannot read ${path}`, "unreadable-object");
+    }
   }
 
   put(name: string, bytes: Uint8Array): Promise<void> {

@@ -202,6 +202,7 @@ async function finish(state: UpdateState, vault: OpenVault, isLogComplete: boole
 
 /** Removes expired restore points, writes a checkpoint, and reports whether that has repaired `damage`. */
 async function checkpoint(state: UpdateState, vault: OpenVault, damage: string | undefined): Promise<void> {
+  const damagedBefore = state.objects.damage.size;
   const { archiver, job: { volume, forgets, prunes }, host: { replica, pass } } = state;
   await archiver?.record({ bringsContents: true });
   if (forgets) archiver?.forgetHolder(forgets);
@@ -215,6 +216,11 @@ async function checkpoint(state: UpdateState, vault: OpenVault, damage: string |
     forgetsDamaged: prunes?.forgetsDamaged,
     ...!storesEverything(volume) && { pass },
   });
+  // The checkpoint itself reads packs, to store their chunks again.
+  if (state.objects.damage.size > damagedBefore && !state.isRebuilt) {
+    damage = state.objects.damageText!;
+    await state.host.notice(damage);
+  }
   if (damage !== undefined && vault.head.damaged === undefined && vault.head.lacking.length === 0) {
     await state.host.notice(`${damage}. That is repaired now`);
   } else if (damage !== undefined && !vault.head.claims && vault.head.lacking.length === 0) {
