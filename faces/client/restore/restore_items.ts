@@ -2,9 +2,15 @@
 import { hash } from "node:crypto";
 import { namesOf } from "../../../9p/mod.ts";
 import { counted } from "../../../lib/text/counted.ts";
-import { Errno, errnoOf, isWithin, joinPath, NineError, reasonOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, isWithin, joinPath, NineError, reasonOf } from "../../../os/mod.ts";
 import { STORED_BYTES_MAX } from "../../../state/store/thin_rows.ts";
-import { askedFolders, historyOf, locationOf } from "../history/mod.ts";
+import {
+  askedFolders,
+  historyOf,
+  locationOf,
+  RESTORE_POINTS,
+  UNFINISHED_COPY_XATTR,
+} from "../history/mod.ts";
 import type { Files } from "../files/mod.ts";
 import type { Plan } from "./apply.ts";
 import { WHOLE_TREE } from "./atomic_restore.ts";
@@ -79,6 +85,7 @@ export async function restoreItems(
     );
   }
   if (dryRun) { for (const plan of plans) await warnOfThinLoss(job.context, plan); }
+  for (const plan of plans) await warnOfUnfinished(job.context, plan);
   const outcome: Outcome = dryRun ? { changes: planned, skipped: [] } : await carryOut(job, plans);
   if (obstacle !== undefined && plans.length === 0) {
     outcome.problem = `The volume has these files, but ${obstacle}`;
@@ -216,6 +223,22 @@ async function digestOf(files: Files, losses: readonly PathChange[]): Promise<st
     versions.push(action, path, (await files.find(path, { follow: false }))?.etag);
   }
   return hash("sha256", JSON.stringify(versions), "base64url");
+}
+
+/** Names the files that a vault has only as they were read while a program was writing them. */
+async function warnOfUnfinished({ files, notices }: RestoreContext, { past, changes }: Plan): Promise<void> {
+  for (const { action, below, source, formerBelow = below } of changes) {
+    if (action === "remove" || !isWithin(source.path, RESTORE_POINTS)) continue;
+    // The restore itself reports a file that cannot be read.
+    await using file = await ignoreErrno(["ENOENT", "EIO"], files.tree.walk(source.path + formerBelow));
+    if (!file || !await ignoreErrno(["ENODATA", "EACCES", "EIO"], file.getxattr(UNFINISHED_COPY_XATTR))) {
+      continue;
+    }
+    notices.warn(
+      `${past.path + below} is unfinished in this backup, as a program was writing it. ` +
+        "For its last complete version, open the file's history and choose a backup that is not marked Unfinished",
+    );
+  }
 }
 
 async function warnOfThinLoss({ files, notices }: RestoreContext, plan: Plan): Promise<void> {

@@ -2,6 +2,9 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
+import { dirname } from "node:path";
+import { Files } from "../../../faces/client/files/mod.ts";
+import { restoreItems } from "../../../faces/client/restore/mod.ts";
 import { restorePointsOf } from "../../../faces/client/history/mod.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
@@ -105,7 +108,13 @@ for (const flags of [[], ["--thin"]]) {
         assert.match(whole.err, new RegExp(`film.mp4 is unfinished.*--at ${id}`));
         const { points } = await restorePointsOf(node.client, "/vol/work/film.mp4");
         assert.equal(points.find(({ source }) => source.includes(id))!.isUnfinished, undefined);
-        assert.ok(points.some(({ isUnfinished }) => isUnfinished));
+        const { source } = points.find(({ isUnfinished }) => isUnfinished)!;
+        const { notes } = await restoreItems({ files: new Files(node.client), isOwner: true }, {
+          items: [{ path: "/data", source: dirname(source) }],
+          mode: "exact",
+          dryRun: true,
+        });
+        assert.match(notes.join(), /film.mp4 is unfinished in this backup/);
       }
       await on("vault", "sync");
       assert.equal((await restore("--to", `${top}/finished`)).err, "");
