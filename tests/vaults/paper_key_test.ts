@@ -1,6 +1,6 @@
 /** Replacing a paper key shuts a stolen machine out of the vault. */
 import assert from "node:assert/strict";
-import { cpSync } from "node:fs";
+import { cpSync, readdirSync, rmSync } from "node:fs";
 import { lux9 } from "../support/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 
@@ -42,5 +42,10 @@ Deno.test("a paper key that is replaced with --key", async (t) => {
     await add(usb, ...oldKey, "--new-key");
     assert.match(await add(usb, ...server.key, "--new-key"), /was replaced.*--new-key/);
     assert.doesNotMatch(await add(usb, "--new-key"), /was replaced/);
+  });
+
+  await t.step("needs --new-key also while the vault has lost its heads", async () => {
+    for (const name of readdirSync(usb)) rmSync(`${usb}/${name}`, { recursive: true });
+    await server.fails(/not the paper key of saved/, "vault", "add", "saved", usb, ...oldKey);
   });
 });

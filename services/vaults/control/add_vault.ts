@@ -76,7 +76,7 @@ export async function planVault(
   try {
     const heads = await ignoreErrno(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
     if (heads.length === 0) checkMayCreate(vaults, volume);
-    const replacesKey = heads.length > 0 && paperKey !== undefined &&
+    const replacesKey = paperKey !== undefined &&
       await isOtherKey(vaults, file, paperKey, signal);
     const isNewKey = paperKey === undefined ? command.isNewKey : replacesKey;
     if (heads.length === 0 ? "node" in place : isNewKey) {

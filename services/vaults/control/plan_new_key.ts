@@ -17,7 +17,7 @@ export interface OtherVolumes {
   readonly names: readonly string[];
 }
 
-/** Whether the node can open the vault, but `paperKey` cannot, so that using this key would replace the vault's. */
+/** Whether the node uses the vault, or can open it, while `paperKey` cannot. Using that key would then replace the vault's. */
 export async function isOtherKey(
   vaults: VaultParts,
   file: BackupFile,
@@ -26,10 +26,16 @@ export async function isOtherKey(
 ): Promise<boolean> {
   const secrets = await vaults.backups.accessTo(file).secrets();
   const own = await peekSignedHead(vaults.host, file, { secrets }, signal);
-  if (own === undefined) return false;
-  // If another machine has replaced the key, this node opens only the head before that.
   const entered = await peekSignedHead(vaults.host, file, { paperKey }, signal);
-  return entered === undefined || entered.head.serial < own.head.serial;
+  // If another machine has replaced the key, this node opens only the head before that.
+  if (entered) return own !== undefined && entered.head.serial < own.head.serial;
+  const known = vaults.backups.get(file)?.file;
+  // An update rebuilds a damaged vault from the head that the node remembers.
+  const head = own?.head ?? (known?.isRemoved ? undefined : known?.memory.head);
+  const { paperRecipient }: typeof import("../format/mod.ts") = await import(
+    import.meta.resolve("../format/mod.ts")
+  );
+  return head !== undefined && head.paper !== await paperRecipient(paperKey);
 }
 
 /** A node that has never used a vault needs the old key, unless it can open the head and trusts the head's signer. */
