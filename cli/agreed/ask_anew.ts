@@ -37,6 +37,11 @@ export async function askAnew<R extends Request>(
   }
 }
 
+/** Whether the node has the request, and only its voters have not answered. */
+export function isWaitingForVoters(thrown: unknown): boolean {
+  return errnoOf(thrown) === Errno.ETIMEDOUT && !(thrown instanceof Unanswered);
+}
+
 /** Whether a failure can end by itself, as a lost quorum, a full disk or a restart of the node. */
 export function isPassing(thrown: unknown): boolean {
   if (thrown instanceof Exit) return thrown.code === EXITS.unreachable.code;

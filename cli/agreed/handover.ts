@@ -1,10 +1,10 @@
 /** The command's side of passing shared files from one holder of a lock to the next. The node does the work. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { reasonOf } from "../../os/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { uptimeMs } from "../base/held_command/mod.ts";
 import { visible, warn } from "../base/output.ts";
 import { progress } from "../base/terminal/mod.ts";
-import { askAnew, isPassing } from "./ask_anew.ts";
+import { askAnew, isPassing, isWaitingForVoters } from "./ask_anew.ts";
 import type { HeldLease } from "./held_lease.ts";
 import { isFreshSoon, type LockWaiter } from "./lock_waiter.ts";
 
@@ -52,22 +52,67 @@ export async function awaitEarlierChanges(
   return lost();
 }
 
-/** Waits until the node knows what the command has changed. Never throws: without that, the next holder asks all replicas. */
-export async function recordChanges(held: HeldLease, lock: string): Promise<void> {
-  let warnMs = uptimeMs() + SILENT_MS;
-  try {
-    for (;;) {
-      const answer = await askAnew(held.connectOptions, { kind: "finish", ...held.lease });
-      if (answer.state === "done") return answer.warnings.forEach((warning) => warn(visible(warning)));
+/**
+ * Releases the lock after its command, with a note of the command's changes. If the lease runs out first, the next holder
+ * goes on without them. So this returns the reason if there may be changes, and the release was not final in time.
+ */
+export async function handOver(held: HeldLease, lock: string): Promise<string | undefined> {
+  const warned = new Set<string>();
+  const warnOnce = (text: string) => {
+    if (!warned.has(text)) warn(text);
+    warned.add(text);
+  };
+  let mayBeReleased = false;
+  let isInHome = false;
+  for (;;) {
+    try {
+      // Each try begins here, since a node that has restarted has to find the changes again.
+      if (!await recordChanges(held, lock, warnOnce)) {
+        await held.release(held.ttlMs);
+        return undefined;
+      }
+      held.stopRenewing();
+      mayBeReleased = true;
+      await askAnew(held.connectOptions, { kind: "release", ...held.lease });
+      return undefined;
+    } catch (thrown) {
+      // A lease that is gone before its time was ended by an earlier try.
+      if (errnoOf(thrown) === Errno.ESTALE) {
+        return mayBeReleased && held.age < 1 ? undefined : reasonOf(thrown);
+      }
+      if (!isInHome && !isWaitingForVoters(thrown)) {
+        held.stopRenewing();
+        isInHome = await held.leaveInHome();
+        mayBeReleased ||= isInHome;
+      }
+      if (!isPassing(thrown) || held.age >= 1) return reasonOf(thrown);
       held.waiting.emit();
-      if (uptimeMs() < warnMs) continue;
-      warn(`The lock ${visible(lock)} waits for ${visible(answer.waitsFor)}`);
-      warnMs = Infinity;
-    }
-  } catch (thrown) {
-    // The release that follows reports a lost lock, and a node that is away.
-    if (!isPassing(thrown)) {
-      warn(`The command's changes are not recorded: ${reasonOf(thrown)}`);
+      await sleep(RETRY_MS);
     }
   }
+}
+
+/** Waits until the node knows what the command has changed in shared volumes. Returns whether it has changed anything. */
+async function recordChanges(
+  held: HeldLease,
+  lock: string,
+  warnOnce: (text: string) => void,
+): Promise<boolean> {
+  const warnMs = uptimeMs() + SILENT_MS;
+  for (;;) {
+    const answer = await askAnew(held.connectOptions, { kind: "finish", ...held.lease });
+    if (answer.state === "done") {
+      for (const warning of answer.warnings) warnOnce(visible(warning));
+      return answer.hasChanges === true;
+    }
+    held.waiting.emit();
+    if (uptimeMs() >= warnMs) warnOnce(`The lock ${visible(lock)} waits for ${visible(answer.waitsFor)}`);
+  }
+}
+
+/** Releases the lock of a command that has not run. */
+export async function giveBack(held: HeldLease, lock: string): Promise<void> {
+  // Without a note the next holder only waits longer, and the release reports a node that is away.
+  await recordChanges(held, lock, warn).catch(() => {});
+  await held.release(held.ttlMs);
 }

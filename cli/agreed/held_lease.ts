@@ -1,12 +1,12 @@
 import { statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Subscribers } from "../../os/mod.ts";
-import { keepLeaseEnd, type LeaseEnd } from "../../mesh/home/mod.ts";
+import { keepLeaseEnd } from "../../mesh/home/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { homeOf } from "../base/home.ts";
 import { warn } from "../base/output.ts";
 import type { ConnectOptions } from "../base/connect.ts";
-import { askAnew, isPassing, Unanswered } from "./ask_anew.ts";
+import { askAnew, isPassing, isWaitingForVoters } from "./ask_anew.ts";
 import { uptimeMs } from "../base/held_command/mod.ts";
 
 const RETRY_MS = 250;
@@ -44,7 +44,7 @@ export class HeldLease {
    * Where that cannot be done, it is tried again for `timeoutMs`. Says what is not recorded, and never throws.
    */
   async release(timeoutMs: number, code?: number): Promise<void> {
-    this.#stop.abort();
+    this.stopRenewing();
     const end = { ...this.lease, code };
     const endMs = uptimeMs() + timeoutMs;
     const what = `The end of ${end.name.replace(/^once\//, "job ").replace(/^lock\//, "lock ")}`;
@@ -58,9 +58,10 @@ export class HeldLease {
         if (errnoOf(thrown) === Errno.ESTALE) {
           return isFirst ? warn(`${what} is not recorded: ${reason}`) : undefined;
         }
-        const nodeHasIt = errnoOf(thrown) === Errno.ETIMEDOUT && !(thrown instanceof Unanswered);
-        if (nodeHasIt) return warn(`${what} is recorded when the voters are back: ${reason}`);
-        if (await this.#leaveInHome(end)) return warn(`${what} is recorded when the node is back: ${reason}`);
+        if (isWaitingForVoters(thrown)) {
+          return warn(`${what} is recorded when the voters are back: ${reason}`);
+        }
+        if (await this.leaveInHome(code)) return warn(`${what} is recorded when the node is back: ${reason}`);
         if (!isPassing(thrown) || uptimeMs() >= endMs) return warn(`${what} is not recorded: ${reason}`);
         if (isFirst) {
           this.waiting.emit();
@@ -71,12 +72,17 @@ export class HeldLease {
     }
   }
 
-  async #leaveInHome(end: LeaseEnd): Promise<boolean> {
+  stopRenewing(): void {
+    this.#stop.abort();
+  }
+
+  /** Leaves the end of the lease for the node's next start. False if that is not possible. */
+  async leaveInHome(code?: number): Promise<boolean> {
     try {
       const home = homeOf(this.connectOptions.home);
       // The node could not read another user's file.
       if (this.connectOptions.addr !== undefined || statSync(home).uid !== Deno.uid()) return false;
-      await keepLeaseEnd(home, end);
+      await keepLeaseEnd(home, { ...this.lease, code });
       return true;
     } catch {
       // The caller asks the node again, or warns that the end is not recorded.
@@ -93,6 +99,8 @@ export class HeldLease {
         await askAnew(this.connectOptions, { kind: "renew", ...this.lease });
         this.sentMs = sentMs;
       } catch (thrown) {
+        // The release may have overtaken this renewal.
+        signal.throwIfAborted();
         this.trouble = reasonOf(thrown);
         if (errnoOf(thrown) !== Errno.ESTALE) {
           await sleep(RETRY_MS, undefined, { signal });

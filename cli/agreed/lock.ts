@@ -12,7 +12,7 @@ import { note, print, printJson, visible, warn } from "../base/output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { progress } from "../base/terminal/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
-import { awaitEarlierChanges, recordChanges } from "./handover.ts";
+import { awaitEarlierChanges, giveBack, handOver } from "./handover.ts";
 
 const TTL_SECONDS = 30;
 
@@ -54,7 +54,8 @@ or ${NOT_HELD} if the lock was held by another or was lost.
 
 The command starts when this node shows what earlier holders changed in shared
 volumes and their synced folders. If those changes do not arrive, it does not
-run, and the exit code is ${NOT_HELD} too.
+run, and the exit code is ${NOT_HELD} too. So it is if the command may have changed shared
+files, and the lock could not be released before its lease ran out.
 
 Examples:
   lux9 lock backup ./backup.sh
@@ -108,8 +109,7 @@ async function run(job: Job, waiter: LockWaiter, ttlMs: number, options: Options
   const { held, fence, hasHandover } = await waiter.take(ttlMs, job.ready) ?? giveUp(waiter.obstacle);
   const release = async () => {
     progress.end();
-    if (hasHandover) await recordChanges(held, waiter.lock);
-    await held.release(ttlMs);
+    await (hasHandover ? giveBack(held, waiter.lock) : held.release(ttlMs));
   };
   if (hasHandover) {
     let releasing: Promise<void> | undefined;
@@ -133,7 +133,17 @@ async function run(job: Job, waiter: LockWaiter, ttlMs: number, options: Options
     giveUp(`The lock ${visible(waiter.lock)} was lost while the command ran: ${held.trouble}`);
   }
   held.waiting.subscribe(() => job[Symbol.dispose]());
-  await release();
+  if (hasHandover && outcome !== "unstarted") {
+    const trouble = await handOver(held, waiter.lock);
+    if (trouble) {
+      giveUp(
+        `The command ended with exit code ${outcome}, but the lock ${
+          visible(waiter.lock)
+        } was not released in time: ${trouble}. ` +
+          "Another holder may have run without the command's changes to shared files: check them, and see lux9 conflicts ls",
+      );
+    }
+  } else await release();
   job.exit(outcome === "unstarted" ? NOT_STARTED : outcome);
 }
 

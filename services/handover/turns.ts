@@ -126,7 +126,7 @@ export class Turns {
       sent: [...arrival?.sent ?? [], ...sent],
       caughtUp,
     };
-    return { state: "done", warnings };
+    return { state: "done", warnings, hasChanges: changes.length + unsent.length > 0 };
   }
 
   #turnOf({ name, holder }: Held): Turn {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
-import { keepLeaseEnd } from "../../mesh/home/mod.ts";
+import { keepLeaseEnd, keptLeaseEnds } from "../../mesh/home/mod.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { orderFolder } from "../../services/jobs/folders/folder_files.ts";
 import { orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
@@ -53,7 +53,8 @@ async function underLock<T>(node: LocalNode, act: () => T): Promise<Awaited<T>> 
   const turn = await take(node);
   assert.deepEqual(await turn.begin(), { state: "done", warnings: [] });
   const result = await act();
-  assert.deepEqual(await turn.release(), { state: "done", warnings: [] });
+  const released = await turn.release();
+  assert.deepEqual(released.state === "done" && released.warnings, []);
   return result;
 }
 
@@ -221,6 +222,32 @@ Deno.test("a lock passes shared files on", (t) =>
       assert.equal((await turn.begin()).state, "done");
       assert.equal(onC(), "4");
       await turn.release();
+    });
+
+    /** Runs a command on a, and stops a node while it runs. */
+    async function stopDuring(node: LocalNode, lock: string, ttl: string, script: string) {
+      const wait = `touch ${folder}/${lock}; while [ -e ${folder}/${lock} ]; do sleep .05; done; ${script}`;
+      const ended = lux9("lock", "--home", a.home, "--ttl", ttl, lock, "sh", "-c", wait);
+      await until("the command runs", () => existsSync(`${folder}/${lock}`), WAIT_MS);
+      await node.stop();
+      rmSync(`${folder}/${lock}`);
+      return { ended, restart: () => node.start(readFileSync(`${node.home}/lux9.yaml`, "utf8")) };
+    }
+
+    await t.step("a command with changes fails unless its release is final in time", async () => {
+      const cut = await stopDuring(b, "cut", "10s", `echo cut > ${ofA}/cut`);
+      const { code, err } = await cut.ended;
+      assert.equal(code, 75);
+      assert.match(
+        err,
+        /exit code 0, but the lock cut was not released in time.*Another holder may have run/,
+      );
+      await cut.restart();
+
+      const restarted = await stopDuring(a, "restarted", "10m", `echo restarted > ${ofA}/cut`);
+      await until("the command has ended", () => [...keptLeaseEnds(a.home)].length > 0, WAIT_MS);
+      await restarted.restart();
+      assert.equal((await restarted.ended).code, 0);
     });
 
     await t.step("removing the note gives up changes that never come", async () => {

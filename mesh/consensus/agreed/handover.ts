@@ -6,7 +6,8 @@ export interface Held {
 
 /** The answer to a request that waits up to a second, and is repeated until it is done. */
 export type Waited =
-  | { readonly state: "done"; readonly warnings: readonly string[] }
+  /** `hasChanges`: this node has changed a shared volume while the command ran, or cannot rule that out. */
+  | { readonly state: "done"; readonly warnings: readonly string[]; readonly hasChanges?: boolean }
   | { readonly state: "waiting" | "stalled"; readonly waitsFor: string };
 
 /** Passes the changes of shared volumes from one holder of a lock to the next. `services/handover` implements it. */
