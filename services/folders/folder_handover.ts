@@ -27,11 +27,14 @@ export async function awaitSent(
   const { running, direction, folder } = known;
   if (running === undefined || direction === "receive-only") return undefined;
   const clock = realClock(signal);
+  // A write through a mapping, or through a hard link from outside, has no inotify event, and any file can get one.
   // A Worker that has ended is reported by the wait below, and its successor scans.
-  const changedMs = await running.changedMs().catch(() => undefined);
-  if (changedMs !== undefined && changedMs < sinceMs) return undefined;
-  if (changedMs === Infinity) running.scan({ withTree: false }).catch(() => {});
-  const trouble = await awaitLooked(known, clock);
+  let scanning: Promise<unknown> | undefined = running.scan({ withTree: false }).catch(() => {})
+    .then(() => scanning = undefined);
+  const trouble = await awaitLooked(known, {
+    nowMs: () => clock.nowMs(),
+    sleep: async (ms) => void await Promise.race([clock.sleep(ms), ...scanning ? [scanning] : []]),
+  });
   if (trouble === "missing") return undefined;
   return trouble ? `${folder}: ${trouble}` : await awaitCopied(known, { side: "folder", sinceMs }, clock);
 }

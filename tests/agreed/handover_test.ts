@@ -1,6 +1,6 @@
 /** A lock passes shared files on. Three real nodes in this process: a and c sync a folder, and b has no replica. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, linkSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
 import { keepLeaseEnd, keptLeaseEnds } from "../../mesh/home/mod.ts";
@@ -114,6 +114,17 @@ Deno.test("a lock passes shared files on", (t) =>
       assert.equal((await turn.begin()).state, "done");
       assert.equal(onC(), "1");
       await turn.release();
+    });
+
+    await t.step("a write without an inotify event passes too", async () => {
+      await underLock(a, () => writeFileSync(`${ofA}/linked`, "old"));
+      await orderFolder(a.tree, ["scan", ofA]);
+      await underLock(a, () => {
+        linkSync(`${ofA}/linked`, `${folder}/outside`);
+        writeFileSync(`${folder}/outside`, "new");
+        rmSync(`${folder}/outside`);
+      });
+      assert.equal(await underLock(c, () => onC("linked")), "new");
     });
 
     await t.step("deletions, large files and files that are still open pass too", async () => {

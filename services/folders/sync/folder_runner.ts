@@ -42,11 +42,6 @@ export interface RunningFolder {
    * `awaitedMs` passes that time, so that busy files and databases are copied without their usual pause.
    */
   progress(awaitedMs?: number): Promise<FolderProgress | undefined>;
-  /**
-   * The time of day after which the folder has not changed, or Infinity if only a scan can tell. Undefined while the Worker
-   * waits for a disk.
-   */
-  changedMs(): Promise<number | undefined>;
   /** A change that a pass has looked at, and that is not copied yet. */
   findUnsynced(query: UnsyncedQuery): Promise<UnsyncedPath | undefined>;
   /** For a backup, which passes the cursors of its last reports. Undefined while the Worker waits for a disk. */
@@ -191,7 +186,6 @@ export class FolderRunner {
         const progress = await answer(ANSWER_MS, sync().progress(awaitedMs));
         return progress && room.amendProgress(progress);
       },
-      changedMs: async () => await answer(ANSWER_MS, sync().changedMs()),
       findUnsynced: async (query) => {
         const answered = await answer(STALL_MS, sync().findUnsynced(query).then((found) => ({ found })));
         return answered ? answered.found : { path: "", isStuck: true, reason: "Its disk does not answer" };

@@ -135,7 +135,6 @@ export class FolderSync implements Watcher {
   /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
   readonly #noticedMs = { next: Infinity, running: Infinity };
   #steps = 0;
-  #changedMs = Date.now();
   #unfinishedFiles: FolderProgress["unfinishedFiles"];
   /** The paths that a failed pass has changed but not made durable. With a base, a name that a power cut undoes would count as deleted. */
   #notDurable: ReadonlySet<string> = new Set();
@@ -190,7 +189,6 @@ export class FolderSync implements Watcher {
       splitCompanion(path).database !== only
     ) return;
     if (path.includes(".lux9-new-") || path.includes(".lux9-old-")) return;
-    this.#changedMs = Date.now();
     if (isOngoing) this.#contentChecks.written(path);
     this.#mark(path, isDeep ? Look.FOLDER_BELOW : 0, isOngoing ? WRITING_MS : GATHER_MS);
   }
@@ -361,13 +359,6 @@ export class FolderSync implements Watcher {
     const copiedMs = state === "held" ? lookedMs : Math.min(lookedMs, performance.timeOrigin + sinceMs);
     const unfinished = this.#unfinishedFiles?.length ? { unfinishedFiles: this.#unfinishedFiles } : {};
     return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps, ...unfinished };
-  }
-
-  changedMs(): number {
-    this.#watches.read();
-    if (this.#isUnwatched) return Infinity;
-    // Directories are watched from their first scan on.
-    return this.#scannedAt ? this.#changedMs : Date.now();
   }
 
   findUnsynced(query: UnsyncedQuery): UnsyncedPath | undefined {

@@ -68,6 +68,8 @@ function isChangedSince(sinceMs: number, root: string, { path, isStuck }: Unsync
   if (item.kind === "deletion") return isNew;
   // The files of a directory that was moved into the folder keep their times.
   if (isNew && !isStuck && !(item.kind === "retry" && item.isAwaited)) return true;
+  // The file waits for its writer to pause. Writes through a mapping change its times only now and then.
+  if (item.kind === "retry" && item.isHarmless && item.tries === 0) return true;
   return ["", "-wal"].some((suffix) => changeTimeMs(`${root}/${path}${suffix}`) >= sinceMs - TICK_MS);
 }
 
