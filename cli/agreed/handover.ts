@@ -7,9 +7,12 @@ import { progress } from "../base/terminal/mod.ts";
 import { askAnew, isPassing, isWaitingForVoters } from "./ask_anew.ts";
 import type { HeldLease } from "./held_lease.ts";
 import { isFreshSoon, type LockWaiter } from "./lock_waiter.ts";
+import { outputFiles } from "./output_files.ts";
 
 /** However short `--wait` is, the changes get this long to arrive. */
 const WAIT_MS_MIN = 10_000;
+/** With `--nonblock`, the changes of a connected node get this long. */
+const NONBLOCK_MS = 3000;
 /** A script is told only of a longer wait, since cron mails every line. */
 const SILENT_MS = 5000;
 const RETRY_MS = 250;
@@ -22,11 +25,13 @@ export async function awaitEarlierChanges(
 ): Promise<string | undefined> {
   const startMs = uptimeMs();
   const hasDeadline = timeoutMs > 0 && timeoutMs < Infinity;
-  const endMs = hasDeadline ? startMs + Math.max(leftMs, WAIT_MS_MIN) : Infinity;
+  const endMs = startMs + (timeoutMs === 0 ? NONBLOCK_MS : Math.max(leftMs, WAIT_MS_MIN));
+  // A node at an address may be on another machine, whose files have other numbers.
+  const outputs = held.connectOptions.addr === undefined ? outputFiles() : [];
   const lost = () => `The lock ${visible(lock)} was lost before the command started: ${held.trouble}`;
   let hasWarned = false;
   while (held.age < 1) {
-    const answer = await askAnew(held.connectOptions, { kind: "begin", ...held.lease, skips }).catch(
+    const answer = await askAnew(held.connectOptions, { kind: "begin", ...held.lease, skips, outputs }).catch(
       (thrown) => {
         if (!isPassing(thrown)) throw thrown;
         return { state: "unanswered", waitsFor: `the node: ${reasonOf(thrown)}` } as const;
@@ -37,7 +42,9 @@ export async function awaitEarlierChanges(
       return await isFreshSoon(held) ? undefined : lost();
     }
     const waitsFor = visible(answer.waitsFor);
-    if (uptimeMs() >= endMs || answer.state === "stalled" && !hasDeadline) {
+    const isHopeless = answer.state === "stalled" && !hasDeadline ||
+      answer.state === "waiting" && answer.isAway && timeoutMs === 0;
+    if (uptimeMs() >= endMs || isHopeless) {
       return `The command did not run: the lock ${
         visible(lock)
       } still waits for ${waitsFor}. --no-sync runs it regardless`;

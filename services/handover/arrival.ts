@@ -16,6 +16,8 @@ export class Stalled extends Error {}
 export class Arrival {
   /** What `run` is waiting for. */
   waitsFor = "the changes of earlier holders";
+  /** Whether that has to come from a node that is not connected. */
+  isAway: () => boolean = () => false;
   /** Whether it has waited for the connected replicas, because a holder left no note. */
   hasCaughtUp = false;
   /** The entries of the note for unsent changes that have arrived now, and the records that have those changes. */
@@ -28,6 +30,7 @@ export class Arrival {
     readonly lease: string,
     readonly note: Note,
     readonly shown: Map<string, number>,
+    readonly outputs: readonly string[],
     readonly signal: AbortSignal,
   ) {}
 
@@ -66,6 +69,8 @@ export class Arrival {
     for (const change of changes) if (!isGone(change)) await this.#awaitRecords(copy, volume, change);
     for (const one of unsent) if (!isGone(one)) await this.#awaitUnsent(copy, volume, one);
 
+    this.isAway = () => false;
+
     // The index shows a merge before the tree, and mounts and folders hear of it after that.
     this.waitsFor = `${all} to appear in the volume ${volume}`;
     await copy.store.paused();
@@ -73,6 +78,7 @@ export class Arrival {
     const keyOf = ({ author }: Change) => `${share} ${author} ${this.lease}`;
     const textOf = (place: string) => `${all} to reach ${place}`;
     const trouble = await host.folders.awaitReceived(volume, {
+      outputs: this.outputs,
       onWait: (place) => this.waitsFor = textOf(place),
       paths: async () => {
         const found = await changedPaths(copy.store, changes, (change) => this.shown.get(keyOf(change)) ?? 0);
@@ -100,6 +106,7 @@ export class Arrival {
     const node = this.#nameOf(change);
     const isHere = () => has(copy.store, change);
     this.waitsFor = `the changes of ${node} in the volume ${volume}`;
+    this.isAway = () => !copy.isConnectedTo(change.node);
     if (await this.#until(isHere)) return;
     // A large change takes longer. It is coming if a connected replica has it.
     await copy.catchUp(this.signal);
@@ -112,6 +119,7 @@ export class Arrival {
     const { share, node } = unsent;
     const name = this.#nameOf(unsent);
     this.waitsFor = `changes that ${name} has not sent to the volume ${volume}`;
+    this.isAway = () => !copy.isConnectedTo(node);
     const isThere = await this.#until(() => copy.recipients.includes(node));
     const gap = isThere && (await copy.catchUp(this.signal)).find((one) => (one.node ?? name) === name);
     if (gap || !copy.isConnectedTo(node)) {

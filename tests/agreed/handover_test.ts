@@ -1,6 +1,6 @@
 /** A lock passes shared files on. Three real nodes in this process: a and c sync a folder, and b has no replica. */
 import assert from "node:assert/strict";
-import { existsSync, linkSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, linkSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
 import { keepLeaseEnd, keptLeaseEnds } from "../../mesh/home/mod.ts";
@@ -99,6 +99,9 @@ Deno.test("a lock passes shared files on", (t) =>
       assert.deepEqual([code, out], [75, ""]);
       assert.match(err, /The lock job waits for the changes of a in the volume office\n/);
       assert.match(err, /did not run: .*the changes of a in the volume office. --no-sync/);
+      const hurried = await lux9("lock", "--home", c.home, "--nonblock", ...cat);
+      assert.equal(hurried.code, 75);
+      assert.match(hurried.err, /^lux9: The command did not run: [^\n]*in the volume office. --no-sync/);
       const waiter = new Deno.Command(LAUNCHER, { args: ["lock", "--home", c.home, ...cat], stderr: "piped" })
         .spawn();
       const said = waiter.stderr.getReader();
@@ -125,6 +128,27 @@ Deno.test("a lock passes shared files on", (t) =>
         rmSync(`${folder}/outside`);
       });
       assert.equal(await underLock(c, () => onC("linked")), "new");
+    });
+
+    await t.step("a command does not wait for the file that is only its own output", async () => {
+      const run = async (redirections: string) => {
+        const line = `"$0" lock --home ${c.home} log echo c ${redirections}`;
+        const { code, stderr } = await new Deno.Command("sh", { args: ["-c", line, LAUNCHER] }).output();
+        return { code, err: new TextDecoder().decode(stderr) };
+      };
+      await underLock(a, () => writeFileSync(`${ofA}/log`, "start\n"));
+      await underLock(c, () => {});
+      {
+        using _open = Deno.openSync(`${ofC}/log`, { append: true });
+        await ok("lock", "--home", a.home, "log", "sh", "-c", `echo a >> ${ofA}/log`);
+        assert.equal((await run(`>> ${ofC}/log < ${ofC}/log`)).code, 75);
+        assert.deepEqual(await run(`>> ${ofC}/log`), { code: 0, err: "" });
+      }
+      const lines = () =>
+        readdirSync(ofA).filter((name) => name.startsWith("log")).flatMap((name) =>
+          readFileSync(`${ofA}/${name}`, "utf8").split("\n")
+        );
+      await until("both lines are kept", () => lines().includes("a") && lines().includes("c"), WAIT_MS);
     });
 
     await t.step("deletions, large files and files that are still open pass too", async () => {
