@@ -48,7 +48,8 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
       locks.release(file, lockRange(session, message, fid.user));
       return request.reply("Rlock", { status: LockStatus.SUCCESS });
     }
-    const lock = lockOf(session, message, type, fid, elsewhere?.outside);
+    const outsidePath = elsewhere?.outside && recordedPath(session, fid);
+    const lock = { ...lockOf(session, message, type, fid, elsewhere?.outside), outsidePath };
     session.engine.grace?.checkNotBroken(file, lock);
     if (waits) return session.during(fid, request, waitForLock(session, file, lock, request));
     const status = locks.take(file, lock) ? LockStatus.SUCCESS : LockStatus.BLOCKED;
@@ -87,6 +88,11 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
     );
   },
 };
+
+/** Undefined for an engine that records no locks. */
+function recordedPath({ engine, server }: Session, fid: Fid): string | undefined {
+  return engine.grace && paths.getOrInsertComputed(fid, () => pathOf(server, fid.node, []));
+}
 
 function typeOf({ type }: LockMessage): LockType {
   const known = Object.values(LockType).find((one) => one === type);
@@ -139,7 +145,7 @@ async function lockElsewhere(
   const { engine } = session;
   const file = fileOf(session, fid);
   const type = message.type as Lock["type"];
-  const path = engine.grace && paths.getOrInsertComputed(fid, () => pathOf(session.server, fid.node, []));
+  const path = recordedPath(session, fid);
   const lock = { ...lockOf(session, message, type, fid, undefined), path };
   engine.grace?.checkNotBroken(file, lock);
   const mayWait = waits && session.lockWaits < WAITING_MAX;

@@ -11,6 +11,7 @@ import {
   type LockRange,
   LockTable,
   LockType,
+  type OutsideLocks,
   overlaps,
   sameOwner,
 } from "./lock_table.ts";
@@ -30,6 +31,8 @@ export interface LockRecord {
   readonly isLocal: boolean;
   /** The file's path, if another server has granted the lock. */
   readonly path?: string | undefined;
+  /** The file's path, if the lock also holds against the programs of this machine. */
+  readonly outsidePath?: string | undefined;
   /** The file's length and modification time after a client's write: see `noteWrite`. */
   readonly stamp?: string | undefined;
 }
@@ -83,6 +86,7 @@ interface Lapsed {
  * 2. A lock that came through another node stays when that node's connection ends.
  * 3. Such a lock is in the way of other owners until its own takes or releases it, ends, or has been away for the grace period.
  * 4. After that its owner gets it back only if nobody else has had it.
+ * 5. A restart ends the kernel's locks of a served folder, so they are taken again: see `restoreOutside`.
  */
 export class LockGrace implements LockListener {
   /** Set it before the sessions are ended, so that their locks stay in the journal. */
@@ -92,6 +96,8 @@ export class LockGrace implements LockListener {
   /** The locks in the journal, also those that another server has granted. */
   readonly #recorded = new LockTable();
   readonly #absences = new Set<Absence>();
+  /** The kept locks from before the restart that do not hold against outside programs yet. */
+  readonly #exposed = new Map<Absence, Recorded>();
   readonly #lapsed = new Map<U64, Lapsed[]>();
   readonly #stamps = new Map<U64, string>();
   readonly #isLocal = new Map<string, boolean>();
@@ -102,17 +108,39 @@ export class LockGrace implements LockListener {
     this.#options = options;
     const stored = new LockTable();
     for (const record of options.journal.restored) {
-      const { file, type, start, length, user, procId, clientId, isLocal, path, stamp } = record;
+      const { file, type, start, length, user, procId, clientId, isLocal, path, outsidePath, stamp } = record;
       if (stamp !== undefined) this.#stamps.set(file, stamp);
       const range = { start, end: start + (length || Infinity), owner: { session: user, procId, clientId } };
       if (type === LockType.UNLOCK) stored.release(file, range);
-      else stored.replace(file, { ...range, type, through: record, isLocal, path } as Recorded);
+      else stored.replace(file, { ...range, type, through: record, isLocal, path, outsidePath } as Recorded);
     }
     for (const [file, locks] of stored.files()) {
-      for (const lock of locks) this.#keep(file, [lock], this.#graceMs);
+      for (const lock of locks as Recorded[]) {
+        const absence = this.#keep(file, [lock], this.#graceMs);
+        if (lock.outsidePath !== undefined) this.#exposed.set(absence, lock);
+      }
     }
     for (const file of this.#stamps.keys()) if (this.#on(file).length === 0) this.#stamps.delete(file);
     this.#sweep();
+  }
+
+  /** The files that `restoreOutside` is due for, with their paths. */
+  exposedFiles(): Map<U64, string> {
+    return new Map(this.#exposed.entries().map(([{ file }, { outsidePath }]) => [file, outsidePath!]));
+  }
+
+  /** Takes a file's locks from before the restart against outside programs. One that a program has by now is lost. */
+  restoreOutside(file: U64, outside: OutsideLocks): void {
+    for (const absence of this.#exposed.keys()) {
+      if (absence.file !== file) continue;
+      // Its holder may have taken or released it meanwhile.
+      const locks = this.#through(file, absence);
+      const isTaken = locks.every((lock) => this.#queue.reserveOutside(file, lock, outside));
+      this.#exposed.delete(absence);
+      if (isTaken) continue;
+      this.#lapse(file, locks, { isBroken: true });
+      this.#queue.releaseThrough(file, absence);
+    }
   }
 
   taken(file: U64, lock: Lock): void {
@@ -192,13 +220,14 @@ export class LockGrace implements LockListener {
     clearInterval(this.#sweeps);
     for (const absence of this.#absences) this.#queue.releaseThrough(absence.file, absence);
     this.#absences.clear();
+    this.#exposed.clear();
   }
 
   get #graceMs(): number {
     return this.#options.graceMs ?? GRACE_MS;
   }
 
-  #keep(file: U64, locks: readonly Lock[], ms: number): void {
+  #keep(file: U64, locks: readonly Lock[], ms: number): Absence {
     const absence: Absence = { file, untilMs: performance.now() + ms };
     this.#absences.add(absence);
     for (const lock of locks) {
@@ -207,6 +236,7 @@ export class LockGrace implements LockListener {
       this.#queue.reserve(file, kept);
     }
     Deno.unrefTimer(this.#sweeps ??= setInterval(() => this.#sweep(), SWEEP_MS));
+    return absence;
   }
 
   /** Ends the kept locks whose time is over, or whose holder has ended. */
@@ -225,6 +255,7 @@ export class LockGrace implements LockListener {
       } else if (performance.now() >= absence.untilMs) this.#lapse(file, locks);
       else continue;
       this.#absences.delete(absence);
+      this.#exposed.delete(absence);
       this.#queue.releaseThrough(file, absence);
     }
     if (this.#absences.size > 0) return;
@@ -232,13 +263,13 @@ export class LockGrace implements LockListener {
     this.#sweeps = undefined;
   }
 
-  #lapse(file: U64, locks: readonly Recorded[]): void {
+  #lapse(file: U64, locks: readonly Recorded[], { isBroken = false } = {}): void {
     if (locks.length === 0) return;
     this.#unrecord(file, locks);
     // Without `through` and `outside`, which would keep the session in memory.
     const added = locks.map(({ type, start, end, owner }) => ({
       lock: { type, start, end, owner, through: this },
-      isBroken: false,
+      isBroken,
     }));
     this.#lapsed.set(file, [...this.#lapsed.get(file) ?? [], ...added].slice(-LAPSED_PER_FILE_MAX));
     evictOldest(this.#lapsed, LAPSED_FILES_MAX);
@@ -285,8 +316,12 @@ function isRetaking(lapsed: Lock, range: LockRange): boolean {
   return sameOwner(lapsed, range) && overlaps(lapsed, range);
 }
 
-function recordOf(file: U64, { start, end, owner, isLocal, path }: Recorded, type: LockType): LockRecord {
+function recordOf(
+  file: U64,
+  { start, end, owner, isLocal, path, outsidePath }: Recorded,
+  type: LockType,
+): LockRecord {
   const length = end === Infinity ? 0 : end - start;
   const { session, procId, clientId } = owner;
-  return { file, type, start, length, user: session as string, procId, clientId, isLocal, path };
+  return { file, type, start, length, user: session as string, procId, clientId, isLocal, path, outsidePath };
 }

@@ -94,7 +94,8 @@ export class LockQueue {
     const flock = FLOCK_OWNER.test(lock.owner.clientId) ? lock.outside?.conflict(lock) : undefined;
     const held = flock ?? this.#held.conflict(file, lock);
     if (!held) return (this.#outside.get(file) ?? lock.outside)?.conflict(lock);
-    return lock.outside && held !== flock && !held.outside && !isUnchanged ? unnamed(held) : held;
+    const hadGap = !held.outside || held.isRestored;
+    return lock.outside && held !== flock && hadGap && !isUnchanged ? unnamed(held) : held;
   }
 
   /** For a file whose locks another server grants: a conflicting lock that is kept here for an absent holder. */
@@ -106,6 +107,17 @@ export class LockQueue {
   /** Holds a lock for an absent holder, in the place of the one that it had. */
   reserve(file: U64, lock: Lock): void {
     this.#held.replace(file, lock);
+  }
+
+  /** Makes a reserved lock from before a restart hold against outside programs. Returns false if one has it. */
+  reserveOutside(file: U64, lock: Lock, own: OutsideLocks): boolean {
+    try {
+      if (!this.#outside.getOrInsert(file, own).take(lock, this.#heldOutside(file))) return false;
+      this.#held.replace(file, { ...lock, outside: own, isRestored: true });
+      return true;
+    } finally {
+      this.#releaseOutside(file);
+    }
   }
 
   /** Call it when another server has granted a lock. */
@@ -177,7 +189,7 @@ export class LockQueue {
     outside.keepOnly(held);
   }
 
-  /** A lock from before a restart holds against outside programs only once its owner has taken it again. */
+  /** A lock from before a restart holds against outside programs only once it has been taken there again. */
   #heldOutside(file: U64): Lock[] {
     return this.#held.on(file).filter(({ outside }) => outside);
   }

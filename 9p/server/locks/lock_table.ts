@@ -19,6 +19,10 @@ export interface Lock {
   readonly isRelayed?: boolean;
   /** The file's path, if another server grants the lock to a `Holder`. */
   readonly path?: string | undefined;
+  /** The file's path, if a `Holder` has the lock against outside programs too. */
+  readonly outsidePath?: string | undefined;
+  /** It is from before a restart, so outside programs have not been kept out all the time. */
+  readonly isRestored?: boolean;
 }
 
 export type LockRange = Pick<Lock, "start" | "end" | "owner">;

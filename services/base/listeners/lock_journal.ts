@@ -21,6 +21,7 @@ const LINE = z.object({
   clientId: z.string().refine((id) => holderOf(id) !== undefined),
   isLocal: z.boolean(),
   path: z.string().optional(),
+  outsidePath: z.string().optional(),
   stamp: z.string().optional(),
 });
 

@@ -20,6 +20,7 @@ import { errno } from "../../../tests/support/errno.ts";
 import { eventually } from "../../../tests/support/slowness.ts";
 import { releaseAbandoned } from "./abandoned_lock.ts";
 import { LockJournalFile } from "./lock_journal.ts";
+import { restoreDiskLocks } from "./restore_disk_locks.ts";
 
 const LOCK = {
   type: "write",
@@ -41,6 +42,7 @@ class Node implements AsyncDisposable {
   /** How long a node that starts now waits for this one. */
   waitMs = 60_000;
   graceMs = 3600_000;
+  restored: Promise<void> | undefined;
   #running: AsyncDisposableStack | undefined;
   #service: Service | undefined;
 
@@ -53,6 +55,7 @@ class Node implements AsyncDisposable {
     const grace = { journal, graceMs: this.graceMs, onAbandoned };
     const engine = new Engine(this.serve(stack) as FileServer, { principals: new Principals(), grace });
     this.#service = stack.adopt(new Service(engine, { poll: false }), (service) => service.stop());
+    this.restored = restoreDiskLocks(engine, owner);
     return this;
   }
 
@@ -173,6 +176,27 @@ Deno.test("a lock holds against local programs while the mounting node is down",
   await near[Symbol.asyncDispose]();
   assert.equal(onDisk().tryLockSync(true), false);
 });
+
+for (const isTaken of [false, true]) {
+  Deno.test(`a restarted node ${isTaken ? "gives up a lock that a local program has" : "keeps local programs out"} while the holder is away`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { far, locks, write, onDisk } = await start(stack);
+    far.isReachable = false;
+    await far[Symbol.asyncDispose]();
+    const program = onDisk();
+    if (isTaken) assert.ok(program.tryLockSync(true));
+    await far.start().restored;
+    program.unlockSync();
+    assert.equal(program.tryLockSync(true), isTaken);
+    program.unlockSync();
+    far.isReachable = true;
+    if (isTaken) return await assert.rejects(write(), errno("EIO"));
+    assert.equal(await write(), 1);
+    assert.equal(program.tryLockSync(true), false);
+    await locks.lock(UNLOCK, owner);
+    assert.ok(program.tryLockSync(true));
+  });
+}
 
 Deno.test("a mount's changes fail until it has asked about a lock that a local program took", async () => {
   await using stack = new AsyncDisposableStack();

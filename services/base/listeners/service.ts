@@ -16,6 +16,8 @@ import {
   refusal,
 } from "../../../node/config/mod.ts";
 import { releaseAbandoned } from "./abandoned_lock.ts";
+import { restoreDiskLocks } from "./restore_disk_locks.ts";
+import { within } from "../../../lib/async/pause.ts";
 import { fillDemo } from "./demo.ts";
 import { LockJournalFile } from "./lock_journal.ts";
 import { prepareSocketFolder, socketOf } from "../../../node/home/mod.ts";
@@ -31,6 +33,9 @@ import {
   waitingText,
 } from "../../../lib/io/own_address.ts";
 import { reasonOf } from "../../../os/mod.ts";
+
+/** A served disk that hangs must not stop the start. */
+const RESTORE_MS = 1000;
 
 interface Entry {
   readonly listen: Listen;
@@ -62,6 +67,7 @@ export const listeners = declareService({
       openBulk: async (dir, by) => (await (bulk ??= bulkStreams(engine))).open(dir, by),
       onError: (report) => services.onError(report),
     });
+    await within(RESTORE_MS, restoreDiskLocks(engine, asOwner));
     let demoFiles = 0;
     if (launch?.demo) {
       await using session = directSession(engine, users.owner);
