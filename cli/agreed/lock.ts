@@ -54,8 +54,8 @@ or ${NOT_HELD} if the lock was held by another or was lost.
 
 The command starts when this node shows what earlier holders changed in shared
 volumes and their synced folders. If those changes do not arrive, it does not
-run, and the exit code is ${NOT_HELD} too. So it is if the command may have changed shared
-files, and the lock could not be released before its lease ran out.
+run, and the exit code is ${NOT_HELD} too. It is also ${NOT_HELD} if the command may have changed
+shared files, and the lock was not released before its lease ran out.
 
 Examples:
   lux9 lock backup ./backup.sh
