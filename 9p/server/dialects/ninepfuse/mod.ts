@@ -34,7 +34,7 @@ import { measure } from "./generated_files.ts";
 import { checkNotGitLink, checkReplacesNoGitLink } from "./git_links.ts";
 import { inodes } from "./kernel_inode.ts";
 import { direntRoom, notePage, takePause } from "./listings.ts";
-import { checkNotLocked } from "./locked_files.ts";
+import { openUnlessLocked } from "./locked_files.ts";
 import { checkFolderWritable, checkTruncatable, checkWritable } from "./read_only_files.ts";
 import { checkOpenable } from "./special_files.ts";
 import { mayBeContinued, readPiece } from "./split_reads.ts";
@@ -91,7 +91,7 @@ export class NinePFuse implements NinePFuseRules<SessionRequest> {
     const openIfWritable = () =>
       then(
         this.#checksModes ? check(fid, request) : undefined,
-        () => checkNotLocked(fid, flags, request).then(open),
+        () => openUnlessLocked(fid, flags, request, open, openOther),
       );
     const openOther = async (node: unknown) => {
       // The new file is reached by the target's name, so the fid would no longer stand for its link.
