@@ -41,6 +41,9 @@ for name, writer in WRITERS.items():
         end, wrong = time.time() + seconds, collections.Counter()
         child = os.fork()
         if child == 0:
+            # A process may not truncate a file that it reads in another mount.
+            if fd is not None:
+                os.close(fd)
             i = 0
             while time.time() < end:
                 writer(i := i + 1)

@@ -217,7 +217,7 @@ kernel_needs_root() {
   "$LUX9" umount "$tree"
 }
 
-# `sudo lux9 mount --home ~me/…`: what root makes through it belongs to the node's user.
+# `sudo lux9 mount --home ~me/…`: the mount admits the node's user, and no other.
 node_of_another_user() {
   tree=$(point)
   mkdir "$work/of"
@@ -227,14 +227,11 @@ node_of_another_user() {
   start_node "$work/of/home" setpriv --reuid=1 --regid=1 --clear-groups
   node=$!
   "$LUX9" mount --home "$work/of/home" "$tree"
-  echo root >"$tree/data/by_root"
-  mkdir "$tree/data/folder"
-  ln -s by_root "$tree/data/link"
-  same "$(stat -c %u:%g "$tree/data/by_root" "$tree/data/folder" "$tree/data/link" | sort -u)" 1:1
-  as_user 1 sh -c 'echo more >>"$1"' sh "$tree/data/by_root"
-  same "$(cat "$work/of/home/data/by_root")" "$(printf 'root\nmore')"
-  same "$(as_user 2 cat "$tree/data/by_root")" "$(printf 'root\nmore')"
-  if as_user 2 sh -c 'echo more >>"$1"' sh "$tree/data/by_root"; then return 1; fi
+  as_user 1 sh -c 'echo mine >"$1/file" && mkdir "$1/folder" && ln -s file "$1/link"' sh "$tree/data"
+  same "$(as_user 1 stat -c %u:%g "$tree/data/file" "$tree/data/folder" "$tree/data/link" | sort -u)" 1:1
+  same "$(cat "$work/of/home/data/file")" mine
+  if as_user 2 cat "$tree/data/file"; then return 1; fi
+  if as_user 2 sh -c 'echo more >>"$1"' sh "$tree/data/file"; then return 1; fi
   "$LUX9" umount "$tree"
   kill "$node"
   wait "$node"
