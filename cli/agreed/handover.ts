@@ -6,8 +6,8 @@ import { visible, warn } from "../base/output.ts";
 import { progress } from "../base/terminal/mod.ts";
 import { askAnew, isPassing, isWaitingForVoters } from "./ask_anew.ts";
 import type { HeldLease } from "./held_lease.ts";
+import { outdatedFileText, remedyForOpenFile } from "./inherited_files.ts";
 import { isFreshSoon, type LockWaiter } from "./lock_waiter.ts";
-import { outputFiles } from "./output_files.ts";
 
 /** However short `--wait` is, the changes get this long to arrive. */
 const WAIT_MS_MIN = 10_000;
@@ -26,12 +26,10 @@ export async function awaitEarlierChanges(
   const startMs = uptimeMs();
   const hasDeadline = timeoutMs > 0 && timeoutMs < Infinity;
   const endMs = startMs + (timeoutMs === 0 ? NONBLOCK_MS : Math.max(leftMs, WAIT_MS_MIN));
-  // A node at an address may be on another machine, whose files have other numbers.
-  const outputs = held.connectOptions.addr === undefined ? outputFiles() : [];
   const lost = () => `The lock ${visible(lock)} was lost before the command started: ${held.trouble}`;
   let hasWarned = false;
   while (held.age < 1) {
-    const answer = await askAnew(held.connectOptions, { kind: "begin", ...held.lease, skips, outputs }).catch(
+    const answer = await askAnew(held.connectOptions, { kind: "begin", ...held.lease, skips }).catch(
       (thrown) => {
         if (!isPassing(thrown)) throw thrown;
         return { state: "unanswered", waitsFor: `the node: ${reasonOf(thrown)}` } as const;
@@ -39,15 +37,15 @@ export async function awaitEarlierChanges(
     );
     if (answer.state === "done") {
       for (const warning of answer.warnings) warn(visible(warning));
-      return await isFreshSoon(held) ? undefined : lost();
+      if (!await isFreshSoon(held)) return lost();
+      return skips ? undefined : outdatedFileText();
     }
     const waitsFor = visible(answer.waitsFor);
     const isHopeless = answer.state === "stalled" && !hasDeadline ||
       answer.state === "waiting" && answer.isAway && timeoutMs === 0;
     if (uptimeMs() >= endMs || isHopeless) {
-      return `The command did not run: the lock ${
-        visible(lock)
-      } still waits for ${waitsFor}. --no-sync runs it regardless`;
+      const remedy = remedyForOpenFile(waitsFor) ?? "--no-sync runs it regardless";
+      return `The command did not run: the lock ${visible(lock)} still waits for ${waitsFor}. ${remedy}`;
     }
     progress.tell(`waiting for ${waitsFor}`);
     if (!hasWarned && uptimeMs() > startMs + SILENT_MS) {

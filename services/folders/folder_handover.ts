@@ -16,19 +16,12 @@ export interface AwaitedChanges {
   paths(): Promise<{ readonly known: readonly string[]; readonly hasUnknown: boolean }>;
   /** Is told what the wait is for. */
   onWait(text: string): void;
-  readonly outputs: UnsyncedQuery["outputs"];
 }
 
-/** The changes that were made in a folder since a time of day. */
-export interface LocalChanges {
-  readonly sinceMs: number;
-  readonly outputs: UnsyncedQuery["outputs"];
-}
-
-/** Waits until the volume has these changes of the folder. Returns why it has not. */
+/** Waits until the volume has what was changed in the folder since a time of day. Returns why it has not. */
 export async function awaitSent(
   known: KnownFolder,
-  { sinceMs, outputs }: LocalChanges,
+  sinceMs: number,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { running, direction, folder } = known;
@@ -43,16 +36,14 @@ export async function awaitSent(
     sleep: async (ms) => void await Promise.race([clock.sleep(ms), ...scanning ? [scanning] : []]),
   });
   if (trouble === "missing") return undefined;
-  return trouble
-    ? `${folder}: ${trouble}`
-    : await awaitCopied(known, { side: "folder", sinceMs, outputs }, clock);
+  return trouble ? `${folder}: ${trouble}` : await awaitCopied(known, { side: "folder", sinceMs }, clock);
 }
 
 /** Waits until the folder shows these changes. `top` is its path in the volume, if that is known. Returns why it does not. */
 export async function awaitReceived(
   known: KnownFolder,
   top: string | undefined,
-  { paths, onWait, outputs }: AwaitedChanges,
+  { paths, onWait }: AwaitedChanges,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { running, direction, folder, failure } = known;
@@ -62,14 +53,14 @@ export async function awaitReceived(
   const trouble = failure ?? await awaitLooked(known, clock);
   // No command can read an old file from a disk that is unplugged.
   if (trouble === "missing") return undefined;
-  if (!trouble && await running!.findUnsynced({ side: "tree", outputs }) === undefined) return undefined;
+  if (!trouble && await running!.findUnsynced({ side: "tree" }) === undefined) return undefined;
   const { known: all, hasUnknown } = await paths();
   const inside = top === undefined ? [] : pathsBelow(top, all);
   const mayHaveMore = hasUnknown || top === undefined;
   if (trouble) return inside.length > 0 || mayHaveMore ? `${folder}: ${trouble}` : undefined;
   // Where the paths are not known, a file that is stuck is no evidence that it is one of them.
-  if (mayHaveMore) await awaitCopied(known, { side: "tree", outputs }, clock, onWait);
-  return await awaitCopied(known, { side: "tree", paths: inside, outputs }, clock, onWait);
+  if (mayHaveMore) await awaitCopied(known, { side: "tree" }, clock, onWait);
+  return await awaitCopied(known, { side: "tree", paths: inside }, clock, onWait);
 }
 
 function pathsBelow(top: string, paths: readonly string[]): string[] {

@@ -19,7 +19,7 @@ import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { shareOf } from "./sync/disk/linked_directory.ts";
 import { FolderMonitor } from "./folder_monitor.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
-import { type AwaitedChanges, awaitReceived, awaitSent, type LocalChanges } from "./folder_handover.ts";
+import { type AwaitedChanges, awaitReceived, awaitSent } from "./folder_handover.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
 import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
 import { checkFolder, checkPlace, type FolderLocation } from "./check_place.ts";
@@ -343,9 +343,9 @@ export class NodeFolders {
   }
 
   /** Waits until the volume has what was changed in its folders since a time of day. Returns why it has not. */
-  async awaitSent(volume: string, changes: LocalChanges, signal: AbortSignal): Promise<string | undefined> {
+  async awaitSent(volume: string, sinceMs: number, signal: AbortSignal): Promise<string | undefined> {
     const folders = await this.#foldersOf(volume);
-    return (await Promise.all(folders.map((one) => awaitSent(one, changes, signal)))).find(Boolean);
+    return (await Promise.all(folders.map((one) => awaitSent(one, sinceMs, signal)))).find(Boolean);
   }
 
   /** Waits until the volume's folders show these changes. Returns why one does not. */

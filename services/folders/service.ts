@@ -14,7 +14,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
-import type { AwaitedChanges, LocalChanges } from "./folder_handover.ts";
+import type { AwaitedChanges } from "./folder_handover.ts";
 import type { NestedFolder } from "./nested_folders.ts";
 import type { BackedUpFolder } from "./folder_reports.ts";
 import type { SyncedFolder } from "../../node/policies/node_policies.ts";
@@ -137,13 +137,9 @@ export const folders = declareService({
         await starting;
         return [...await catchUp(volume, signal), ...await all.value?.flush(volume, signal) ?? []];
       },
-      async awaitSent(
-        volume: string,
-        changes: LocalChanges,
-        signal: AbortSignal,
-      ): Promise<string | undefined> {
+      async awaitSent(volume: string, sinceMs: number, signal: AbortSignal): Promise<string | undefined> {
         await starting;
-        return await all.value?.awaitSent(volume, changes, signal);
+        return await all.value?.awaitSent(volume, sinceMs, signal);
       },
       async awaitReceived(
         volume: string,

@@ -30,7 +30,6 @@ export class Arrival {
     readonly lease: string,
     readonly note: Note,
     readonly shown: Map<string, number>,
-    readonly outputs: readonly string[],
     readonly signal: AbortSignal,
   ) {}
 
@@ -78,7 +77,6 @@ export class Arrival {
     const keyOf = ({ author }: Change) => `${share} ${author} ${this.lease}`;
     const textOf = (place: string) => `${all} to reach ${place}`;
     const trouble = await host.folders.awaitReceived(volume, {
-      outputs: this.outputs,
       onWait: (place) => this.waitsFor = textOf(place),
       paths: async () => {
         const found = await changedPaths(copy.store, changes, (change) => this.shown.get(keyOf(change)) ?? 0);

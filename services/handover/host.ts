@@ -5,7 +5,7 @@ import type { MeshVolume } from "../../mesh/replication/shares/mod.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import type { AwaitedChanges, LocalChanges } from "../folders/folder_handover.ts";
+import type { AwaitedChanges } from "../folders/folder_handover.ts";
 import type { VolumeService } from "../volumes/service.ts";
 
 /** The parts of a node that a handover uses. */
@@ -17,7 +17,7 @@ export interface Host {
   };
   readonly volumes: Pick<VolumeService, "volumes" | "announced">;
   readonly folders: {
-    awaitSent(volume: string, changes: LocalChanges, signal: AbortSignal): Promise<string | undefined>;
+    awaitSent(volume: string, sinceMs: number, signal: AbortSignal): Promise<string | undefined>;
     awaitReceived(volume: string, changes: AwaitedChanges, signal: AbortSignal): Promise<string | undefined>;
   };
   onError(path: string, thrown: unknown): void;

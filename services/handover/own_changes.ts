@@ -40,7 +40,6 @@ export async function ownChanges(
   host: Host,
   note: Note,
   baseline: Baseline | undefined,
-  outputs: readonly string[],
   signal: AbortSignal,
 ): Promise<OwnChanges> {
   const node = meshOf(host).kept.key;
@@ -55,7 +54,7 @@ export async function ownChanges(
       const before = baseline?.replicas.get(share);
       let trouble: string | undefined;
       try {
-        trouble = await host.folders.awaitSent(volume, { sinceMs, outputs }, signal);
+        trouble = await host.folders.awaitSent(volume, sinceMs, signal);
         if (earlier || store.log.last !== before?.logged) await makeRecords(store);
       } catch (thrown) {
         trouble ??= reasonOf(thrown);

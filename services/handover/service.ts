@@ -24,7 +24,7 @@ export const handover = declareService({
     );
     agreed.setHandover({
       isNeeded: () => (mesh.running?.kept.membership.volumes.size ?? 0) > 0,
-      begin: async (held, options) => (await turns.get()).begin(held, options),
+      begin: async (held, skips) => (await turns.get()).begin(held, skips),
       finish: async (held) => (await turns.get()).finish(held),
       writeNote: (held) => turns.value?.writeNote(held),
     });

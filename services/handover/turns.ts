@@ -1,5 +1,5 @@
 import { within } from "../../lib/async/pause.ts";
-import type { BeginOptions, Held, Waited } from "../../mesh/consensus/agreed/mod.ts";
+import type { Held, Waited } from "../../mesh/consensus/agreed/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { Arrival, Stalled } from "./arrival.ts";
 import { type Baseline, baselineOf, ownChanges } from "./own_changes.ts";
@@ -44,7 +44,7 @@ export class Turns {
     });
   }
 
-  async begin(held: Held, { skips, outputs }: BeginOptions): Promise<Waited> {
+  async begin(held: Held, skips: boolean): Promise<Waited> {
     const turn = this.#turnOf(held);
     if (this.#shown.size > SHOWN_MAX) this.#shown.clear();
     const arrival = turn.arrival ??= new Arrival(
@@ -52,7 +52,6 @@ export class Turns {
       held.name,
       turn.note,
       this.#shown,
-      outputs,
       turn.waiting.signal,
     );
     const answer = await within(ANSWER_MS, turn.arriving ??= this.#arrive(turn, arrival, skips));
@@ -118,7 +117,6 @@ export class Turns {
       this.#host,
       note,
       baseline,
-      arrival?.outputs ?? [],
       turn.ending.signal,
     );
     turn.additions = {

@@ -1,6 +1,6 @@
 /** A lock passes shared files on. Three real nodes in this process: a and c sync a folder, and b has no replica. */
 import assert from "node:assert/strict";
-import { existsSync, linkSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, linkSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
 import { keepLeaseEnd, keptLeaseEnds } from "../../mesh/home/mod.ts";
@@ -130,25 +130,23 @@ Deno.test("a lock passes shared files on", (t) =>
       assert.equal(await underLock(c, () => onC("linked")), "new");
     });
 
-    await t.step("a command does not wait for the file that is only its own output", async () => {
-      const run = async (redirections: string) => {
-        const line = `"$0" lock --home ${c.home} log echo c ${redirections}`;
-        const { code, stderr } = await new Deno.Command("sh", { args: ["-c", line, LAUNCHER] }).output();
-        return { code, err: new TextDecoder().decode(stderr) };
+    await t.step("a command gets no file that the shell has opened before its change arrived", async () => {
+      const afterChange = async (line) => {
+        await underLock(a, () => writeFileSync(`${ofA}/log`, "start\n"));
+        await underLock(c, () => {});
+        const change = `"$0" lock --home ${a.home} job sh -c 'echo a >> ${ofA}/log'`;
+        const script = line(`${change}; "$0" lock --home ${c.home} job`, `${ofC}/log`);
+        const { code, stdout, stderr } = await new Deno.Command("sh", { args: ["-c", script, LAUNCHER] })
+          .output();
+        return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
       };
-      await underLock(a, () => writeFileSync(`${ofA}/log`, "start\n"));
-      await underLock(c, () => {});
-      {
-        using _open = Deno.openSync(`${ofC}/log`, { append: true });
-        await ok("lock", "--home", a.home, "log", "sh", "-c", `echo a >> ${ofA}/log`);
-        assert.equal((await run(`>> ${ofC}/log < ${ofC}/log`)).code, 75);
-        assert.deepEqual(await run(`>> ${ofC}/log`), { code: 0, err: "" });
+      for (const redirection of ["<", ">>"]) {
+        const { code, err } = await afterChange((lock, log) => `{ ${lock} cat; } ${redirection} ${log}`);
+        assert.equal(code, 75);
+        assert.match(err, /did not run: .*Open the file inside the command/);
       }
-      const lines = () =>
-        readdirSync(ofA).filter((name) => name.startsWith("log")).flatMap((name) =>
-          readFileSync(`${ofA}/${name}`, "utf8").split("\n")
-        );
-      await until("both lines are kept", () => lines().includes("a") && lines().includes("c"), WAIT_MS);
+      const inside = await afterChange((lock, log) => `${lock} sh -c 'cat < ${log}'`);
+      assert.deepEqual([inside.code, inside.out], [0, "start\na\n"]);
     });
 
     await t.step("deletions, large files and files that are still open pass too", async () => {

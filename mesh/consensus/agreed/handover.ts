@@ -11,19 +11,12 @@ export type Waited =
   /** `isAway`: the node that made the awaited changes is not connected. */
   | { readonly state: "waiting" | "stalled"; readonly waitsFor: string; readonly isAway?: boolean };
 
-export interface BeginOptions {
-  /** The command does not wait for earlier changes. */
-  readonly skips: boolean;
-  /** The files behind its standard output and error, as `DEVICE:INODE`. No folder can replace them before it has ended. */
-  readonly outputs: readonly string[];
-}
-
 /** Passes the changes of shared volumes from one holder of a lock to the next. `services/handover` implements it. */
 export interface Handover {
   /** False if the mesh shares no volume. */
   isNeeded(): boolean;
-  /** Before the command: waits until this node shows the changes of earlier holders. */
-  begin(held: Held, options: BeginOptions): Promise<Waited>;
+  /** Before the command: waits until this node shows the changes of earlier holders, unless it `skips` that. */
+  begin(held: Held, skips: boolean): Promise<Waited>;
   /** After the command: waits until the volumes have its changes. */
   finish(held: Held): Promise<Waited>;
   /** Submits the note for the next holder, if `finish` is done. The release follows at once, so that both share a block. */

@@ -5,7 +5,7 @@
  */
 export type { DrawnBlock } from "../protocol/mod.ts";
 export type { AgreedConflict } from "./conflicts.ts";
-export type { BeginOptions, Handover, Held, Waited } from "./handover.ts";
+export type { Handover, Held, Waited } from "./handover.ts";
 export type { LeaseStatus } from "./leases.ts";
 export { NodeAgreed } from "./node_agreed.ts";
 export type { Answers, Deed, Request } from "./rpc.ts";

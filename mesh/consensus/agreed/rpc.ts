@@ -39,13 +39,7 @@ const REQUEST = z.discriminatedUnion("kind", [
     isRetry: z.boolean().default(false),
   }),
   // If the answer to `take` has `hasHandover`, the holder sends these before and after its command.
-  z.strictObject({
-    kind: z.literal("begin"),
-    name: text,
-    holder: text,
-    skips: z.boolean().default(false),
-    outputs: z.array(text.max(64)).max(2).default([]),
-  }),
+  z.strictObject({ kind: z.literal("begin"), name: text, holder: text, skips: z.boolean().default(false) }),
   z.strictObject({ kind: z.literal("finish"), name: text, holder: text }),
   z.strictObject({ kind: z.literal("renew"), name: text, holder: text }),
   z.strictObject({ kind: z.literal("release"), name: text, holder: text, code: number.optional() }),
@@ -167,7 +161,7 @@ async function answer(
       return { ...await takeLease(agreement, request, signal), ...hasHandover && { hasHandover } };
     }
     case "begin":
-      return await (await handover()).begin(request, request);
+      return await (await handover()).begin(request, request.skips);
     case "finish":
       return await (await handover()).finish(request);
     case "drop": {

@@ -166,14 +166,8 @@ export interface FolderProgress extends Pick<FolderStatus, "state" | "reason" | 
 
 /** Asks about the changes of one side: those at some paths or at any, or those since a time of day. */
 export type UnsyncedQuery =
-  & (
-    | { readonly side: "tree"; readonly paths?: readonly string[] }
-    | { readonly side: "folder"; readonly sinceMs: number }
-  )
-  & {
-    /** Files that the asker keeps open for writing, as `DEVICE:INODE`. A change that is stuck on one of them is left out. */
-    readonly outputs: readonly string[];
-  };
+  | { readonly side: "tree"; readonly paths?: readonly string[] }
+  | { readonly side: "folder"; readonly sinceMs: number };
 
 /** A change that is not copied yet. */
 export interface UnsyncedPath {

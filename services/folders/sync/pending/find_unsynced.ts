@@ -28,7 +28,7 @@ export function findUnsynced(
     if (item.kind === "deletion" && item.side === query.side) continue;
     if (query.side === "tree" ? !isAsked!(path) : !isChangedSince(query.sinceMs, root, found, item)) continue;
     if (!found.isStuck) return found;
-    if (!isAmong(query.outputs, `${root}/${path}`)) stuck = found;
+    stuck = found;
   }
   return stuck;
 }
@@ -71,16 +71,6 @@ function isChangedSince(sinceMs: number, root: string, { path, isStuck }: Unsync
   // The file waits for its writer to pause. Writes through a mapping change its times only now and then.
   if (item.kind === "retry" && item.isHarmless && item.tries === 0) return true;
   return ["", "-wal"].some((suffix) => changeTimeMs(`${root}/${path}${suffix}`) >= sinceMs - TICK_MS);
-}
-
-function isAmong(files: readonly string[], path: string): boolean {
-  try {
-    const { dev, ino } = lstatSync(path, { bigint: true });
-    return files.includes(`${dev}:${ino}`);
-  } catch {
-    // As below.
-    return false;
-  }
 }
 
 function changeTimeMs(path: string): number {
