@@ -43,7 +43,11 @@ async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
   if (c.req.header("content-range") !== undefined) {
     throw new NineError("EINVAL", "PUT takes a whole file: /api/v1/uploads takes one in parts");
   }
-  const options = { ...conditionOf(c.req.raw), modified: modifiedOf(c), follow: flag(c, "follow", true) };
+  const options = {
+    ...conditionOf(c.req.raw, files, path),
+    modified: modifiedOf(c),
+    follow: flag(c, "follow", true),
+  };
   if (flag(c, "parents")) await files.mkdir(splitPath(path).dir, { parents: true });
   const { info, created } = await files.write(path, bodyOf(c.req.raw), options)
     .catch(advise("ENOENT", "?parents=true makes missing directories"));
@@ -51,12 +55,13 @@ async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
 }
 
 async function remove(c: Context<FaceEnv>, path: string): Promise<Response> {
+  const { files } = c.env.caller;
   // As documented, only a browser has to say `force`.
   const force = c.req.query("force") === undefined ? c.env.caller.token.kind !== "session" : flag(c, "force");
   if (!force) {
-    await checkKeepsSync(c.env.caller.files.tree, path, "Deleting", "To do it anyway, add force=true");
+    await checkKeepsSync(files.tree, path, "Deleting", "To do it anyway, add force=true");
   }
-  await c.env.caller.files.remove(path, { ...conditionOf(c.req.raw), recursive: flag(c, "recursive") }).catch(
+  await files.remove(path, { ...conditionOf(c.req.raw, files, path), recursive: flag(c, "recursive") }).catch(
     advise("ENOTEMPTY", "?recursive=true removes all that is in it"),
   );
   return c.body(null, 204);

@@ -36,13 +36,14 @@ export function uploadRoutes({ parts }: FaceNode): Hono<FaceEnv> {
   app.on("POST", [UPLOADS_PATH, `${UPLOADS_PATH}/`], async ({ req, env: { caller, base } }) => {
     const metadata = req.header("upload-metadata") ?? "";
     const length = count(req, "Upload-Length");
+    const path = pathIn(metadata);
     const id = await uploads.create(caller, {
-      path: pathIn(metadata),
+      path,
       modifiedMs: modifiedIn(metadata),
       follow: flag({ req }, "follow", true),
       length,
       metadata,
-      condition: conditionOf(req.raw),
+      condition: conditionOf(req.raw, caller.files, path),
     });
     return answer(201, await uploads.progress(caller, id), { location: `${base}${UPLOADS_PATH}/${id}` });
   });

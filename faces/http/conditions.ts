@@ -1,4 +1,5 @@
-import type { Condition } from "../client/files/mod.ts";
+import type { Condition, Files } from "../client/files/mod.ts";
+import { lastSentTag } from "./sent_versions.ts";
 
 /** RFC 9110, 5.6.7. `Date.parse` also takes `0` for a date. */
 const HTTP_DATES = [
@@ -7,13 +8,16 @@ const HTTP_DATES = [
   /^[A-Z][a-z]{2} [A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d \d{4}$/,
 ];
 
-/** If-Match, If-None-Match and If-Unmodified-Since (RFC 9110, 13.1). */
-export function conditionOf({ headers }: Request): Condition {
+/** If-Match, If-None-Match and If-Unmodified-Since (RFC 9110, 13.1) of a request for the file at `path`. */
+export function conditionOf({ headers }: Request, files: Files, path: string): Condition {
+  const ifUnmodifiedSince = secondsOf(headers.get("if-unmodified-since"));
+  // A file can change twice in one second, so the date stands for the version that this client got with it.
+  const sentTag = ifUnmodifiedSince === undefined ? undefined : lastSentTag(files, path, ifUnmodifiedSince);
   return {
-    ifMatch: tagsOf(headers.get("if-match")),
+    ifMatch: tagsOf(headers.get("if-match") ?? sentTag ?? null),
     // Only this one compares weakly.
     ifNoneMatch: tagsOf(headers.get("if-none-match")?.replaceAll("W/", "") ?? null),
-    ifUnmodifiedSince: secondsOf(headers.get("if-unmodified-since")),
+    ifUnmodifiedSince,
   };
 }
 

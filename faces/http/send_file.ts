@@ -59,7 +59,7 @@ async function begun(stream: ReadableStream<Uint8Array>): Promise<ReadableStream
 }
 
 function isCached(request: Request, files: Files, info: FileInfo): boolean {
-  const { ifNoneMatch, ...others } = conditionOf(request);
+  const { ifNoneMatch, ...others } = conditionOf(request, files, info.path);
   checkCondition(others, info.path, info);
   if (ifNoneMatch === "*") return true;
   if (ifNoneMatch) return matches(ifNoneMatch.filter((tag) => !isRacyTag(tag)), info);

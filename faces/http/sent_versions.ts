@@ -8,26 +8,37 @@ import { type FileInfo, type Files, isRacyTag } from "../client/files/mod.ts";
 
 /** For each client. It gets a forgotten file once more. */
 const REMEMBERED_MAX = 10_000;
-/** Stands for the tag after several versions were sent with one date. */
-const SEVERAL = "";
 
-const sent = new WeakMap<Files, Map<string, string>>();
+/** The last version that was sent with a date. `isOnly`: no other was sent with it. */
+interface Sent {
+  readonly etag: string;
+  readonly isOnly: boolean;
+}
+
+const sent = new WeakMap<Files, Map<string, Sent>>();
 
 /** Notes that the client with these `files` gets the whole file. */
 export function noteSent(files: Files, info: FileInfo, etag: string): void {
   const tags = sent.getOrInsertComputed(files, () => new Map());
-  const key = keyOf(info);
-  const isOnly = (tags.get(key) ?? etag) === etag && !isRacyTag(etag);
-  evictOldest(tags.set(key, isOnly ? etag : SEVERAL), REMEMBERED_MAX);
+  const key = keyOf(info.path, secondOf(info));
+  const before = tags.get(key);
+  const isOnly = (before === undefined || before.isOnly && before.etag === etag) && !isRacyTag(etag);
+  evictOldest(tags.set(key, { etag, isOnly }), REMEMBERED_MAX);
 }
 
 /** Whether the copy that this client got with the date `seconds` is the present version. */
 export function isSentVersion(files: Files, info: FileInfo, seconds: number): boolean {
-  return seconds === secondOf(info) && sent.get(files)?.get(keyOf(info)) === info.etag;
+  const last = sent.get(files)?.get(keyOf(info.path, seconds));
+  return seconds === secondOf(info) && last?.isOnly === true && last.etag === info.etag;
 }
 
-function keyOf(info: FileInfo): string {
-  return `${secondOf(info)} ${info.path}`;
+/** The tag of the last version that this client got with the date `seconds`, if that is known. */
+export function lastSentTag(files: Files, path: string, seconds: number): string | undefined {
+  return sent.get(files)?.get(keyOf(path, seconds))?.etag;
+}
+
+function keyOf(path: string, seconds: number): string {
+  return `${seconds} ${path}`;
 }
 
 function secondOf({ modified }: FileInfo): number {

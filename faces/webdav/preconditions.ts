@@ -31,16 +31,16 @@ export async function checkIf({ raw, base, files, locks, resource, ifLists }: Da
 }
 
 /** 412 unless `If-Match`, `If-None-Match` and `If-Unmodified-Since` hold. */
-export function checkHttpConditions({ raw, resource: { path, info } }: DavRequest): void {
-  checkCondition(conditionOf(raw), path, info);
+export function checkHttpConditions({ raw, files, resource: { path, info } }: DavRequest): void {
+  checkCondition(conditionOf(raw, files, path), path, info);
 }
 
 /** The condition that `Files` rechecks at the moment of the change, so that only one of two requests with one ETag wins. */
-export function commitCondition({ raw, ifLists, resource: { info } }: DavRequest): Condition {
+export function commitCondition({ raw, files, ifLists, resource: { path, info } }: DavRequest): Condition {
   const etag = ifLists.flatMap(({ conditions }) => conditions).find(({ not, value }) =>
     !not && isSameTag(value, info?.etag)
   );
-  return { ...conditionOf(raw), ...etag && { ifMatch: [etag.value] } };
+  return { ...conditionOf(raw, files, path), ...etag && { ifMatch: [etag.value] } };
 }
 
 /** Section 6.4: a lock's token counts only from the user who took it. */

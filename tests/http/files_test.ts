@@ -25,6 +25,11 @@ for (const data of ["volume", "folder"] as const) {
       await expect(200, save("new"));
       // Another copy of the old text may exist, so the date stays unusable.
       for (const _ of [1, 2]) assert.equal(await expect(200, ask()), "new");
+      const edit = () => put(rig, "/data/dated", "edited", { headers: { "if-unmodified-since": date } });
+      await expect(200, save("unseen"));
+      await expect(412, edit());
+      await expect(200, ask());
+      await expect(200, edit());
       await tree.remove("/data/dated");
     });
 
