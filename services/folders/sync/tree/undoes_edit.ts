@@ -25,26 +25,42 @@ export function undoesEdit(before: string, incoming: string, saved: string): boo
 }
 
 /**
- * Whether `saved` has none of the lines that the edit added, and all that it removed. Two writers who each add a row to a table
- * use so many equal words that `undoesEdit` takes one row for a correction of the other. It cannot be one if nobody has read that.
+ * The stricter test for an edit that nobody here has read, so that the save cannot be a correction of it. `undoesEdit` does not see
+ * white space, and takes a new row of a table for a correction of a similar one.
  */
-export function lacksEditedLines(before: string, incoming: string, saved: string): boolean {
-  const [inBefore, inIncoming, inSaved] = [before, incoming, saved].map((text) =>
-    new Set(text.split("\n").map((line) => line.trim()).filter((line) => line !== ""))
-  );
-  const added = inIncoming.difference(inBefore);
-  return added.size > 0 && added.isDisjointFrom(inSaved) &&
-    inBefore.difference(inIncoming).isSubsetOf(inSaved);
+export function undoesUnreadEdit(before: string, incoming: string, saved: string): boolean {
+  const [inBefore, inIncoming, inSaved] = [before, incoming, saved].map((text) => text.split(/\r?\n/));
+  return lacksAddedLines(inBefore, inIncoming, inSaved) || hasPartedLines(inBefore, inIncoming, inSaved);
 }
 
-/** How often each pair occurs. The start and the end of the text count as words. */
+/** Whether the save keeps the lines that the edit has left alone, and lacks one that it has added. A rewrite of the same lines does not count. */
+function lacksAddedLines(before: string[], incoming: string[], saved: string[]): boolean {
+  const [inBefore, inIncoming, inSaved] = [before, incoming, saved].map((lines) => new Set(lines));
+  const added = inIncoming.difference(inBefore);
+  return added.size > inBefore.difference(inIncoming).size && !added.isSubsetOf(inSaved) &&
+    inBefore.intersection(inIncoming).isSubsetOf(inSaved);
+}
+
+/** Whether two lines that the edit has changed or parted are neighbours again. */
+function hasPartedLines(before: string[], incoming: string[], saved: string[]): boolean {
+  const [inBefore, inIncoming, inSaved] = [before, incoming, saved].map(pairsOf);
+  return inBefore.entries().some(([pair, count]) =>
+    Math.min(count, inSaved.get(pair) ?? 0) > (inIncoming.get(pair) ?? 0)
+  );
+}
+
 function wordPairsOf(text: string): Map<string, number> {
+  return pairsOf(text.match(/[\p{L}\p{N}]+|\S/gu) ?? []);
+}
+
+/** How often each pair of adjacent words or lines occurs. The start and the end of the text count too. */
+function pairsOf(parts: readonly string[]): Map<string, number> {
   const counts = new Map<string, number>();
-  let previous = "";
-  for (const word of [...text.match(/[\p{L}\p{N}]+|\S/gu) ?? [], ""]) {
-    const pair = `${previous} ${word}`;
+  let previous = "\0";
+  for (const part of [...parts, "\0"]) {
+    const pair = `${previous}\n${part}`;
     counts.set(pair, (counts.get(pair) ?? 0) + 1);
-    previous = word;
+    previous = part;
   }
   return counts;
 }

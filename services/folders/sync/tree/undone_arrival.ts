@@ -1,6 +1,6 @@
-import { mergeableText } from "../../../../state/tree/mod.ts";
+import { MERGE_BYTES_MAX } from "../../../../state/tree/mod.ts";
 import type { Replaced } from "../types.ts";
-import { lacksEditedLines, undoesEdit } from "./undoes_edit.ts";
+import { undoesEdit, undoesUnreadEdit } from "./undoes_edit.ts";
 import { hashOf } from "../entry.ts";
 import type { VolumeAccess } from "./tree_access.ts";
 
@@ -47,14 +47,14 @@ async function undoesText(
   { bytes }: Saved,
   isRead: boolean,
 ): Promise<boolean> {
-  const saved = bytes && mergeableText(bytes);
+  const saved = bytes && comparableText(bytes);
   if (saved === undefined) return false;
   const incoming = await textOf(volume, { id: base.tree.id, size: base.size, digest: hashOf(base.hashes) });
   if (incoming === undefined) return false;
   for (const replaced of base.replaced ?? []) {
     const before = await textOf(volume, replaced);
     if (before === undefined) continue;
-    if (undoesEdit(before, incoming, saved) || !isRead && lacksEditedLines(before, incoming, saved)) {
+    if (undoesEdit(before, incoming, saved) || !isRead && undoesUnreadEdit(before, incoming, saved)) {
       return true;
     }
   }
@@ -63,6 +63,11 @@ async function undoesText(
 
 async function textOf(volume: VolumeAccess, { id, size, digest }: Replaced): Promise<string | undefined> {
   for (const bytes of await volume.pastVersions(Number(id), size)) {
-    if (hashOf(hashOf(bytes)) === digest) return mergeableText(bytes);
+    if (hashOf(hashOf(bytes)) === digest) return comparableText(bytes);
   }
+}
+
+/** The texts are only compared, so any encoding with ASCII's line breaks will do. Bytes that are not UTF-8 all count as equal. */
+function comparableText(bytes: Uint8Array): string | undefined {
+  return bytes.length > MERGE_BYTES_MAX || bytes.includes(0) ? undefined : new TextDecoder().decode(bytes);
 }
