@@ -137,3 +137,19 @@ Deno.test("a merge leaves out the files that the shared volume has deleted or mo
   const names = await Array.fromAsync(source.side.entries(`${own.path}/mixed`), ({ name }) => name);
   assert.deepEqual(names, ["new"]);
 });
+
+Deno.test("an old file is held also if its name now has another kind", async () => {
+  await using lab = await FolderNode.start();
+  const files = { kept: "k", "wasdir/salaries": "s", wasfile: "f" };
+  const live = await deletedAfterSync(lab, files, ["wasdir", "wasfile"]);
+  const now = { kept: "k", wasdir: "see HR", "wasfile/new": "n" };
+  for (const [path, text] of Object.entries(now)) live.write(path, text);
+  await settle(live);
+
+  const old = await lab.folder(files, live.path).add();
+  assert.deepEqual(await heldIn(old), ["wasdir", "wasfile"]);
+  assert.deepEqual(await old.inTree(), now);
+  await old.order("revert");
+  await settle(old, live);
+  for (const one of [old, live]) await one.has(now);
+});

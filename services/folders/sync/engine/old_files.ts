@@ -14,6 +14,7 @@ import { attempt, type Disk } from "../disk/disk.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, split } from "../entry.ts";
 import { holdsRules } from "../ignore/ignore_rules.ts";
 import { type Backlog, Unconfirmed } from "../pending/backlog.ts";
+import { Look } from "../pending/marks.ts";
 import type { FormerVersion } from "../tree/former_versions.ts";
 import type { Entry } from "../types.ts";
 import { gitPathOf } from "./git/git.ts";
@@ -66,11 +67,13 @@ export async function holdIfOld(pass: Pass, { path, folder, tree, base }: Name):
   // A change inside a held directory does not make the backlog review it.
   backlog.withdraw(path, "send deleted");
   // An object changes nothing by itself, and a new commit may need it.
-  if (tree || gitPathOf(pass, path)?.rest.startsWith("objects/")) return false;
+  if (tree?.kind === folder.kind || gitPathOf(pass, path)?.rest.startsWith("objects/")) return false;
   const found = await oldFilesAt(pass, path, folder, 0);
   if (found === undefined || direction === "receive-only") return false;
   if (!backlog.discarding.has(path)) throw new Unconfirmed("send deleted", REASON);
   await discard(pass, found);
+  // The tree has something of another kind, which has waited for the name.
+  if (tree) pass.options.mark(path, Look.ALL);
   return true;
 }
 
