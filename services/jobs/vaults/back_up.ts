@@ -1,3 +1,4 @@
+import { existsSync, realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
@@ -150,7 +151,7 @@ async function addPlanned(
     recipient,
     paperKey: given,
     replacesKey,
-    named: source.named && { path: resolve(what), folder: source.named.folder },
+    named: source.named && { path: typedPath(what), folder: source.named.folder },
     isWithoutMesh: withoutMesh,
     compresses: compress,
     takesOver: takeOver,
@@ -223,4 +224,10 @@ function checkCompression(
       ? "The vault cannot compress in its present format: run this again once it is upgraded"
       : "The vault's compression is unchanged: run this on a node that may change the volume, and runs this version",
   );
+}
+
+/** The absolute path as the user's shell shows it. The working directory itself has no symlinks left in its path. */
+function typedPath(what: string): string {
+  const typed = resolve(Deno.env.get("PWD") ?? "", what);
+  return existsSync(typed) && realpathSync(typed) === realpathSync(what) ? typed : resolve(what);
 }
