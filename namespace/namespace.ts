@@ -8,7 +8,7 @@ import {
   type User,
   type Watch,
 } from "../9p/mod.ts";
-import { Subscribers } from "../os/mod.ts";
+import { ignoreErrno, joinPath, Subscribers } from "../os/mod.ts";
 import type { Action, Policy } from "../policies/mod.ts";
 import type { Aliases, NamesBehind, Origin } from "./aliases.ts";
 import { audited } from "./audited.ts";
@@ -374,7 +374,9 @@ export class Namespace {
     this.#sight.forget();
     if (!this.events.isWatched) return;
     this.events.invalidate({});
-    const dir = this.#tree.holder(await this.walkPath(path, call));
+    // A restore removes the journal of a database.
+    const node = await ignoreErrno(["ENOENT"], this.walkPath(path, call));
+    const dir = node ? this.#tree.holder(node) : await this.walkPath(joinPath(path, ".."), call);
     const change: ChangeEvent = { event: "restore", path, user: call.user.name };
     this.events.tell(change, (reader) => this.#sight.lists(dir, reader) ? change : undefined);
   }

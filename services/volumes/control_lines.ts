@@ -1,6 +1,8 @@
 import { type MaybePromise, NineError, type RequestContext } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import type { RetentionConfig } from "../../node/config/mod.ts";
+import { inoAt } from "../../state/store/ino_at.ts";
+import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import type { Volumes } from "./volumes.ts";
 import { retentionBounds } from "./retention_bounds.ts";
 
@@ -48,9 +50,15 @@ export function volumeLines(
     checkSnapshotName(before);
     const names = namesIn(path);
     const store = await volumes.store(volume);
+    // The journals of a database come and go with it, so synced folders and mounts must hear of them too.
+    const journals = () => COMPANIONS.filter((suffix) => inoAt(store.index, names.join("/") + suffix));
+    await store.lag();
+    const earlier = journals();
     await options.change(volume, by, () => store.restore(name, names, before, by.user.name, namesIn(former)));
+    const suffixes = names.length === 0 ? [] : new Set([...earlier, ...journals()]);
     for (const at of options.placesOf(volume)) {
-      await options.restored([at.replace(/\/$/, ""), ...names].join("/") || "/", by);
+      const top = [at.replace(/\/$/, ""), ...names].join("/") || "/";
+      for (const suffix of [...suffixes, ""]) await options.restored(top + suffix, by);
     }
   }
 

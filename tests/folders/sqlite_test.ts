@@ -1,5 +1,6 @@
 /** SQLite databases in plain folders. Two folders on one path stand for two nodes. */
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
 import { order, restoreSnapshot } from "../../faces/client/control/mod.ts";
 import { folders } from "../../services/folders/service.ts";
 import { exists } from "../../os/mod.ts";
@@ -240,6 +241,12 @@ interopTest("a restore of a database takes its journals along", missing, async (
   const withLongerLog = await restore(withLog, 55);
   await f.whilePaused(() => sql(f.at("db"), add(200)));
   await restore(withLongerLog, 60);
+  for (const suffix of ["", "-wal", "-shm"]) rmSync(f.at(`db${suffix}`), { force: true });
+  await settle(f);
+  await restoreSnapshot(client, "data", withLog, `${f.path}/db`);
+  // Unlike `settle`, a wait does not scan the tree.
+  await f.order("wait");
+  assert.deepEqual(await rowsIn(f.folder), [55]);
 
   await f.put("trip-journal", "new");
   await restoreSnapshot(client, "data", "monday", `${f.path}/trip`);
