@@ -9,7 +9,7 @@ import { openInvitations } from "./status.ts";
 
 Deno.test("runCommand: an invitation with a wrong option does not remove the member that it would replace", async () => {
   const [kept] = twoMembers();
-  const volumes = { countsOf: () => [] } as unknown as MeshVolumes;
+  const volumes = { countsOf: () => [], checkInvitation() {} } as unknown as MeshVolumes;
   const invite = (uses: string) => {
     const line = new ControlLine(`invite ${"ab".repeat(32)} expires=4000000000 uses=${uses} replaces=beta`);
     return runCommand(line, { kept } as RunningMesh, volumes, {} as RequestContext);
@@ -23,7 +23,7 @@ Deno.test("runCommand: an invitation with a wrong option does not remove the mem
 Deno.test("runCommand: a revocation cancels the open invitations, except the one that replaces the node", async () => {
   const [kept] = twoMembers();
   joinedAt(kept, "gamma");
-  const volumes = { countsOf: () => [] } as unknown as MeshVolumes;
+  const volumes = { countsOf: () => [], checkInvitation() {} } as unknown as MeshVolumes;
   const run = (line: string) =>
     runCommand(new ControlLine(line), { kept } as RunningMesh, volumes, {} as RequestContext);
   const invite = (byte: string, more = "") =>
@@ -39,7 +39,7 @@ Deno.test("runCommand: a revocation cancels the open invitations, except the one
 Deno.test("runCommand: the replacement of a reader is a reader, unless the line names a role", async () => {
   const [kept] = twoMembers();
   joinedAt(kept, "gamma", "reader");
-  const volumes = { countsOf: () => [] } as unknown as MeshVolumes;
+  const volumes = { countsOf: () => [], checkInvitation() {} } as unknown as MeshVolumes;
   for (const [byte, word] of [["aa", ""], ["bb", "role=member"]]) {
     const line = new ControlLine(
       `invite ${byte.repeat(32)} expires=4000000000 uses=1 replaces=gamma ${word}`,

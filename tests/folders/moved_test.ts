@@ -1,6 +1,7 @@
 /** Folders that are moved, restored or replaced, and directories that leave a folder. */
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
+import { order } from "../../faces/client/control/mod.ts";
 import { mustRun } from "../interop/command.ts";
 import { FolderNode, SyncedFolder } from "./synced_folder.ts";
 
@@ -48,6 +49,8 @@ Deno.test("a folder is recognised", async (t) => {
   await t.step("a folder that is added again, and a copy beside it, delete nothing", async () => {
     for (const suffix of ["", ".copy"]) {
       const f = await lab.folder(FILES).add();
+      // History can miss a file that lives for less than two seconds.
+      await order(lab.node.client, ["snapshot", "create", "data", `before${suffix}`], "/ctl");
       await f.order("rm");
       await lab.node.client.remove(`${f.path}/deleted`);
       Deno.removeSync(f.at("gone"));
