@@ -46,7 +46,7 @@ export class FileLock {
 
 /**
  * The client id of the holder of a 9P lock on a regular file. For a `FileLock`, that is its token. In a served folder, the
- * programs of that machine have two kinds of lock, and each shows only to a question of its kind.
+ * programs of that machine may hold an fcntl(2) or a flock(2) lock. The kernel keeps those apart, so both are queried.
  */
 export async function lockHolder(tree: Tree, path: string): Promise<string | undefined> {
   try {

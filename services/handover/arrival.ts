@@ -94,7 +94,7 @@ export class Arrival {
       // A node that does not answer counts as away.
       const gap = (await copy.catchUp(this.signal)).find(({ state }) => state === "behind");
       if (gap === undefined) return;
-      // The gap may be that of a laptop that has gone to sleep meanwhile.
+      // The missing changes may be on a node that has disconnected since it was asked, such as a sleeping laptop.
       const there = copy.recipients;
       if (asked.every((node) => there.includes(node))) throw new Stalled(`${this.waitsFor}: ${gapText(gap)}`);
     }

@@ -1,5 +1,5 @@
 /**
- * What a lock's client id tells. Each node on the way puts its session in front of the id, so the id changes when a node
+ * Finds a lock's owner by its client id. Each node on the way puts its session in front of the id, so the id changes when a node
  * restarts. A client that takes its locks again on a new connection therefore begins its ids with a mark, `@PROCESS.N:`.
  * The id from that mark on identifies the lock's owner for as long as the process runs:
  *
