@@ -49,6 +49,8 @@ export class Fid {
   readonly pending = new Set<Request>();
   /** How much its last read has brought. */
   lastReadBytes = 0;
+  /** Its last Treaddir has found nothing but `.` and `..`. */
+  foundOnlyDots = false;
   lateRead: LateRead | undefined;
   /** Its client has given up writing the file: see `DISCARD_XATTR`. */
   isDiscarded = false;

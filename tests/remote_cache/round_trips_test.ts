@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
-import { O, type Tree } from "../../9p/mod.ts";
+import { O, type Tree, type U64 } from "../../9p/mod.ts";
 import { World } from "./world.ts";
 
 const range = (length: number) => Array.from({ length }, (_, i) => i);
@@ -88,3 +88,44 @@ for (const [store, dialect] of [["host", "9P2000"], ["mem", "9P2000.L"]] as cons
     assert(world.bytes - bytes < 1.01 * LARGE.length, "no byte is fetched twice");
   });
 }
+
+Deno.test("no round trip asks for what the last one has brought", async (t) => {
+  await using world = await World.start();
+  const far = await world.client(world.far);
+  const tree = await world.client(world.near);
+
+  await t.step("an empty folder is listed by its open", async () => {
+    await far.mkdir("/mem/empty");
+    const dir = await world.run(tree.walk("/n/far/mem/empty"));
+    const trips = await world.roundTrips(async () => {
+      await dir.open(O.RDONLY);
+      const read = (offset: U64) => tree.client.rpc("Treaddir", { fid: dir.fid, offset, count: 4096 });
+      const { data } = await read(0);
+      // The last entry is `..`, whose cookie is followed by a type and a name.
+      const behindDots = Number(Buffer.from(data).readBigUInt64LE(data.length - 13));
+      assert.equal((await read(behindDots)).data.length, 0);
+    });
+    assert.equal(trips, 1);
+  });
+
+  await t.step("an fsync brings the attributes", async () => {
+    const file = await world.run(tree.create("/n/far/mem/synced", 0o644, O.WRONLY));
+    await world.run(file.write(0, SMALL));
+    assert.equal(await world.roundTrips(() => file.fsync().then(() => file.getattr())), 1);
+  });
+
+  await t.step("a walk brings the attributes of a file without a lease, for one stat at once", async () => {
+    await Deno.writeTextFile(`${world.folder}/host/linked`, "old");
+    await Deno.link(`${world.folder}/host/linked`, `${world.folder}/elsewhere`);
+    const dir = await world.run(tree.walk("/n/far/host"));
+    const file = await world.run(dir.walk(["linked"]));
+    assert.equal(await world.roundTrips(() => file.getattr()), 0);
+    await Deno.writeTextFile(`${world.folder}/elsewhere`, "newer");
+    assert.equal((await world.run(file.getattr())).size, 5);
+
+    await world.run(dir.walk(["linked"]));
+    await Deno.writeTextFile(`${world.folder}/elsewhere`, "the newest");
+    await world.pass(25);
+    assert.equal((await world.run(file.getattr())).size, 10);
+  });
+});

@@ -222,11 +222,15 @@ export const linux: Handlers<
     const max = Math.ceil(room / ENTRY_BYTES);
     // Linux lists `.` and `..` only if the server sends them.
     const { dots, next } = dotsAfter(offset, fid, session.server);
-    const later = session.server.list(fid.node, handle, next, max, false, request);
+    // To the server, the read behind the dots of an empty directory would look like a rewind.
+    const hasEnded = fid.foundOnlyDots && offset !== 0 && next === 0;
+    fid.foundOnlyDots = false;
+    const later = hasEnded ? [] : session.server.list(fid.node, handle, next, max, false, request);
     return session.during(
       fid,
       request,
       then(later, (entries) => {
+        fid.foundOnlyDots = dots.length > 0 && entries.length === 0;
         replyEntries(session, dots.length > 0 ? [...dots, ...entries] : entries, room, request);
       }),
     );

@@ -282,12 +282,12 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         ? file.handle
         : await orAborted(file.twin(request), request.signal);
       const dir = inode.dentries.at(-1)?.dir;
-      if (dir && request.seen) dir.isDurable ??= await isDurable(dir, request);
       const dropsSetid = fs.kernel.marksSetidWrites
         ? (write_flags & Fuse.WRITE_KILL_SUIDGID) !== 0
         : file.isDirect && !isMapped && request.header.uid !== 0;
       if (dropsSetid) await dropSetid(fs, inode, file, request);
-      if (dir?.isDurable) file.syncsAtClose = dir.isDurable;
+      // Only the close needs the answer, so the question travels beside the write.
+      const asking = dir && request.seen && dir.isDurable === undefined ? isDurable(dir, request) : undefined;
       inode.writes++;
       inode.pagesOf = undefined;
       let done = 0;
@@ -303,6 +303,9 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         // Bytes that were read ahead meanwhile may be older.
         inode.writes++;
         if (file.stream) file.stream.written += done;
+        const answer = asking && await asking;
+        if (dir) dir.isDurable ??= answer;
+        if (dir?.isDurable) file.syncsAtClose = dir.isDurable;
       }
       if (!appends && done === size) file.created?.wrote(offset, data);
       // O_SYNC, O_DSYNC, and RWF_SYNC or RWF_DSYNC of this call. After a cached write the kernel sends FSYNC itself.

@@ -242,6 +242,8 @@ function changes(lookups: Lookups): Partial<Server> {
       // Whole pages in the middle of a file are usually followed by more writes, not by a stat.
       return offset > 0 && data.length % PAGE_BYTES === 0 ? write() : change(dentry, call, write);
     },
+    fsync: (dentry, handle, dataOnly, call) =>
+      change(dentry, call, () => plain.fsync!(dentry, handle, dataOnly, call)),
     async setattr(dentry, wanted, handle, call) {
       const isHarmless = wanted.size === undefined && (wanted.mode === undefined || dentry.qid.type & Qt.DIR);
       if (!handle) await verify(dentry, isHarmless ? "leases" : "asking", call);

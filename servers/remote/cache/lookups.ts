@@ -49,6 +49,16 @@ interface Route {
   readonly wname: string[];
 }
 
+/** The description that a walk has brought without a lease. `revision` is that of `leases` at the time. */
+interface Walked {
+  readonly file: Description;
+  readonly leases: Leases;
+  readonly revision: number;
+  readonly atMs: number;
+}
+
+/** A kernel's lookup is a walk and a stat, and the stat follows within this time. */
+const JUST_WALKED_MS = 20;
 /** How long a directory goes without the cache after an open has found one of its cached names outdated. */
 const UNSTEADY_MS = 3000;
 /** A rename follows the walk to its new name at once, but may wait for a stalled link on its way here. */
@@ -66,6 +76,7 @@ export class Lookups {
   readonly #missingRecipe = new WeakMap<RequestContext, { readonly dir: Dentry; readonly name: string }>();
   /** When each name was last answered as missing without asking, by "QID/NAME". */
   readonly #saidMissingMs = new Map<string, number>();
+  readonly #justWalked = new WeakMap<Dentry, Walked>();
 
   constructor(
     readonly plain: Remote["server"],
@@ -217,7 +228,11 @@ export class Lookups {
     const looked = mayLook ? await this.#look({ from, wname: [...wname, name] }, {}, call) : undefined;
     if (!looked) return await this.plain.walk(dir, name, call);
     const { file, life, reply } = looked;
-    if (file) return dentries.arrived(dir, name, file, { life, file });
+    if (file) {
+      const dentry = dentries.arrived(dir, name, file, { life, file });
+      this.#noteWalked(dentry, looked);
+      return dentry;
+    }
     // The directory itself may be missing, since it can have been moved with a program inside it.
     if (wname.length > 0 && !(reply.found & Found.NO_RECIPE) && !this.cached(dir, call)) {
       return await this.plain.walk(dir, name, call);
@@ -234,8 +249,25 @@ export class Lookups {
     throw missing();
   }
 
+  #noteWalked(dentry: Dentry, { leases, reply: { file: [file] } }: Looked): void {
+    if (file.lease !== 0) this.#justWalked.delete(dentry);
+    else this.#justWalked.set(dentry, { file, leases, revision: leases.revision, atMs: this.clock.nowMs() });
+  }
+
+  /** The attributes that the walk to the dentry has just brought. They are good for one stat, unless anything has changed since. */
+  #takeWalked(dentry: Dentry, { user }: RequestContext): Attr | undefined {
+    const walked = this.#justWalked.get(dentry);
+    if (!walked || user.standing !== "owner") return undefined;
+    this.#justWalked.delete(dentry);
+    const { file, leases, revision, atMs } = walked;
+    const isCurrent = leases === this.leasesOf() && revision === leases.revision;
+    return isCurrent && isRecent(this.clock, atMs, JUST_WALKED_MS) ? leases.attrOf(file) : undefined;
+  }
+
   /** Asks for the attributes of a dentry that the cache has no answer for. */
   async getattr(dentry: Dentry, call: RequestContext): Promise<Attr> {
+    const walked = this.#takeWalked(dentry, call);
+    if (walked) return walked;
     const { from, wname } = this.#routeTo(dentry);
     const attr = wname.length > LOOK_NAMES_MAX ? undefined : await ignoreErrno(
       ["ENOTDIR"],
