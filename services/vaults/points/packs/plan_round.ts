@@ -3,6 +3,7 @@ import { Slice } from "../../../../lib/async/turns.ts";
 import { CHUNK_MAX, List } from "../../../../state/chunks/mod.ts";
 import type { NumberedPack } from "../../objects/catalog_index.ts";
 import type { PackLocation } from "../../objects/catalog.ts";
+import type { OpenedPack } from "../../objects/objects.ts";
 import { idOfKey, keyOf, type StoredChunks } from "../../objects/stored_chunks.ts";
 import { ContentsLost } from "../file_contents.ts";
 import type { RestorePoints } from "../restore_points.ts";
@@ -96,6 +97,8 @@ class Planner {
   readonly strays: Span[] = [];
   readonly #slice = new Slice();
   readonly #buffer = new Uint8Array(CHUNK_MAX);
+  /** The last pack of lists, which often has the lists of the next depth too. */
+  #listPack: { readonly number: number; readonly reading: Promise<OpenedPack | undefined> } | undefined;
 
   constructor(
     readonly points: RestorePoints,
@@ -143,8 +146,8 @@ class Planner {
     }));
     const entries: Span[] = [];
     for (const group of Map.groupBy(chosen, ({ place }) => place?.pack.number).values()) {
-      const ref = group[0].place?.pack.ref;
-      const reading = ref && this.points.vault.objects.readPack(ref);
+      const pack = group[0].place?.pack;
+      const reading = pack && this.#readListPack(pack);
       for (const { list, place } of group) {
         try {
           const id = idOfKey(list.key);
@@ -158,6 +161,13 @@ class Planner {
       }
     }
     return entries;
+  }
+
+  #readListPack({ number, ref }: NumberedPack): Promise<OpenedPack | undefined> {
+    if (this.#listPack?.number !== number) {
+      this.#listPack = { number, reading: this.points.vault.objects.readPack(ref) };
+    }
+    return this.#listPack.reading;
   }
 
   #addEntries({ file, at, depth }: Span, list: List, into: Span[]): void {
