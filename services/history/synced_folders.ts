@@ -87,8 +87,13 @@ function obstacleOf(
   }
   const noteOn = ({ first }: FolderRow["problems"]) =>
     first.find((note) => isWithin(path, joinPath(row.path, note.path)));
-  if (noteOn(row.unsynced)) {
+  const unsynced = noteOn(row.unsynced);
+  if (unsynced && row.direction === "receive-only") {
     return `is receive-only, and has a change of its own there. lux9 folder revert ${folder} undoes it`;
+  }
+  if (unsynced) {
+    return `has not synced ${unsynced.path} (${unsynced.reason}). ` +
+      "Close any program that uses it and restore again, or use --to for a copy";
   }
   const problem = state === "incomplete"
     ? row.problems.first.find((note) =>
