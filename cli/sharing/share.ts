@@ -105,7 +105,7 @@ async function share(what: string, options: Options): Promise<void> {
     return await withMesh(options, (tree) => handOver(tree, what, options.owner!));
   }
   if (options.sync) {
-    return await withMesh(options, (tree) => shareSynced(TERMINAL, tree, realFolder(what), options));
+    return await withMesh(options, (tree) => shareSynced(TERMINAL, tree, what, options));
   }
   if (options.inPlace) return await shareAsPlacement(realFolder(what), options);
   await withMesh(options, async (tree) => {

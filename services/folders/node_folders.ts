@@ -26,6 +26,7 @@ import { checkFolder, checkPlace, type FolderLocation } from "./check_place.ts";
 import { localRealPath, realPath } from "./real_path.ts";
 import { missedExclusions } from "./missed_exclusions.ts";
 import { linkGaps } from "./links/link_gaps.ts";
+import { NAMED_PATH, noteNamedPath } from "./links/named_paths.ts";
 import { groupIgnored } from "./group_ignored.ts";
 import { type NestedFolder, nestedFolders } from "./nested_folders.ts";
 import { folderIn } from "./edits.ts";
@@ -44,7 +45,7 @@ import type { NodeFoldersOptions } from "./options.ts";
 import { type BackedUpFolder, folderReports } from "./folder_reports.ts";
 
 const USAGE =
-  "add FOLDER PATH [both|receive-only|send-only [thin|ordinary]], check-thin FOLDER PATH, rm or check-rm FOLDER [force|forget], or pause, resume, wait, scan, reread, confirm, revert or retire and a FOLDER";
+  "add FOLDER PATH [both|receive-only|send-only [thin|ordinary]], name FOLDER LINK, check-thin FOLDER PATH, rm or check-rm FOLDER [force|forget], or pause, resume, wait, scan, reread, confirm, revert or retire and a FOLDER";
 /** Without a mode, a folder keeps the one that it has. */
 const MODES = [undefined, "thin", "ordinary"];
 /** A volume takes the files of a thin folder back by default. With `force` it goes on reading them there, and with `forget` it gives them up. */
@@ -400,6 +401,7 @@ export class NodeFolders {
       const direction = rest.at(1) ?? this.#entries().find((entry) => entry.folder === folder)?.direction;
       return await this.#add(folder, rest[0], direction, rest[2]);
     }
+    if (verb === "name" && rest.length === 1) return await this.#noteName(folder, rest[0]);
     if (verb === "check-thin" && rest.length === 1) {
       return await this.#checkThin(rest[0], { endsLimit: true });
     }
@@ -507,6 +509,16 @@ export class NodeFolders {
       if (running && this.#entryOf(folder)) await this.#edit("resume", folder, { paused: undefined });
       throw thrown;
     }
+  }
+
+  /** The folder's volume may get a vault only later, and by the volume's name. */
+  async #noteName(folder: string, path: string): Promise<void> {
+    const entry = this.#entryOf(folder);
+    if (entry === undefined) throw notSynced(folder);
+    const named = NAMED_PATH.safeParse({ path, folder: await fromShare(folder, realPath(folder, false)) });
+    if (!named.success) throw new NineError("EINVAL", "LINK must be an absolute path of at most 4095 bytes");
+    const volume = await volumeAt(this.#options, entry.path);
+    if (volume !== undefined) await noteNamedPath(`${this.#options.volumes.folder}/${volume}`, named.data);
   }
 
   /** Adds a folder, or changes the settings that `entry` has. */

@@ -98,7 +98,7 @@ async function share(ui: WebFrontEnd, tree: Tree, form: Form<"share">): Promise<
     readOnly: form.writable ? false : form.readOnly,
     sync: true,
   };
-  if (isPath(source)) return await shareSynced(ui, tree, realFolder(withUserFolder(source)), options);
+  if (isPath(source)) return await shareSynced(ui, tree, withUserFolder(source), options);
   if (form.as || form.thin) {
     throw new Exit("usage", `--as and --thin are for a folder, and ${source} is a volume`);
   }

@@ -1,5 +1,5 @@
 /**
- * Remembers the paths by which the user has named the folders of a backup, if they lead through a symlink. lux9.yaml has the real
+ * Remembers the paths by which the user has named a volume's folders, if they lead through a symlink. lux9.yaml has the real
  * path, so nothing else would notice that the link leads to another directory later.
  */
 import { z } from "zod";

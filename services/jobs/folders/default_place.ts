@@ -11,10 +11,10 @@ export function freePath(wanted: string, taken: string[]): string {
 }
 
 /** The command that syncs a folder with the mesh's volume of its name. On a second machine the volume exists already. */
-export async function meshSyncWords(tree: Tree, folder: string): Promise<string[]> {
+export async function meshSyncWords(tree: Tree, folder: string, typed = folder): Promise<string[]> {
   const name = basename(folder);
   const isShared = (await meshStatusOf(tree)).volumes.some((volume) => volume.name === name);
-  return isShared ? ["subscribe", name, "--sync", folder] : ["share", folder, "--sync"];
+  return isShared ? ["subscribe", name, "--sync", typed] : ["share", typed, "--sync"];
 }
 
 export function volumeNameOf(folder: string): string {

@@ -4,6 +4,7 @@ import type { FolderRow } from "../../folders/settings.ts";
 import { exists, ignoreErrno, ignoreErrnoSync, resolvePath } from "../../../os/mod.ts";
 import { order, volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
 import { THIN_SNAPSHOTS } from "../../../lib/text/thin_snapshots.ts";
+import { typedPath } from "./typed_path.ts";
 import { inVolume } from "../volume_path.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -21,18 +22,24 @@ export function orderFolder(tree: Tree, words: readonly string[]): Promise<void>
 }
 
 /** A folder as a command wants it. Without `thin`, one that is synced already keeps its mode. */
-export type WantedFolder = Pick<FolderRow, "folder" | "path" | "direction" | "thin">;
+export type WantedFolder = Pick<FolderRow, "folder" | "path" | "direction" | "thin"> & {
+  /** The folder as the user has written it, which may lead through a symlink. */
+  readonly typed?: string;
+};
 
 /** Adds a folder or changes its settings, and does not wait for its files. */
 export async function addFolder(
   ui: FrontEnd,
   tree: Tree,
-  { folder, path, direction, thin }: WantedFolder,
+  { folder, path, direction, thin, typed }: WantedFolder,
 ): Promise<void> {
   const words = ["add", folder, path, direction];
   if (thin !== undefined) words.push(thin ? "thin" : "ordinary");
   const before = thin ? await volumeAt(tree, path) : undefined;
   await orderFolder(tree, words);
+  const named = typed === undefined ? folder : typedPath(typed);
+  // A node of 0.6.0 does not know this line.
+  if (named !== folder) await ignoreErrno(["EINVAL"], orderFolder(tree, ["name", folder, named]));
   if (before === undefined || before.folderBytes !== undefined) return;
   if (before.snapshots.length > 0) {
     ui.warn(`${before.name} has ${counted(before.snapshots.length, "snapshot")}. ${THIN_SNAPSHOTS}`);

@@ -9,6 +9,7 @@ import { checkFolder } from "./folder_space.ts";
 import { basename } from "node:path";
 import type { MeshStatus } from "../../mesh/mod.ts";
 import { backupNameOf, freePath, meshSyncWords } from "./default_place.ts";
+import { typedPath } from "./typed_path.ts";
 import { wantsSharing } from "./wants_sharing.ts";
 import { addFlags } from "../../folders/sync/add_flags.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -48,16 +49,20 @@ export async function setUpFolder(
       // A folder that only receives gives nothing away, and the command refuses --no-wait.
       const isRefused = !wait && (ui.canAsk || isPlaceShared);
       if (receiveOnly || isRefused || wantsSharing(ui, mesh, folder)) {
-        return { words: await meshSyncWords(tree, folder), direction };
+        return { words: await meshSyncWords(tree, folder, typedPath(given)), direction };
       }
       if (isPlaceShared) {
         const taken = [...await volumesOf(tree), ...mesh.volumes].map(({ name }) => name);
-        await syncNewVolume(ui, tree, folder, freePath(backupNameOf(folder), taken), { sendOnly, thin });
+        await syncNewVolume(ui, tree, folder, freePath(backupNameOf(folder), taken), {
+          sendOnly,
+          thin,
+          typed: given,
+        });
         return undefined;
       }
     }
   }
-  const wanted = { folder, path: resolvePath(path), direction, thin };
+  const wanted = { folder, path: resolvePath(path), direction, thin, typed: given };
   wanted.thin = await checkFolder(ui, tree, wanted);
   if (wait) await syncFolder(ui, tree, wanted);
   else await addFolder(ui, tree, wanted);
@@ -97,7 +102,7 @@ export async function setUpInNewVolume(
   if ((await volumesOf(tree)).some((one) => one.name === name)) {
     throw new Exit("failed", `This node already has a volume ${name}: choose another name for the volume`);
   }
-  await syncNewVolume(ui, tree, folder, name, options);
+  await syncNewVolume(ui, tree, folder, name, { ...options, typed: given });
 }
 
 async function syncNewVolume(
@@ -105,13 +110,14 @@ async function syncNewVolume(
   tree: Tree,
   folder: string,
   name: string,
-  options: Pick<FolderOptions, "sendOnly" | "thin">,
+  options: Pick<FolderOptions, "sendOnly" | "thin"> & { typed: string },
 ): Promise<void> {
   const wanted = {
     folder,
     path: `/vol/${name}`,
     direction: options.sendOnly ? "send-only" : "both",
     thin: options.thin,
+    typed: options.typed,
   } as const;
   const thin = await checkFolder(ui, tree, wanted, { volume: name });
   await createVolumeFor(tree, name, folder);

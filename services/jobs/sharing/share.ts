@@ -1,6 +1,7 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { Exit, statIfThere } from "../../../os/mod.ts";
+import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
@@ -37,9 +38,10 @@ export interface ShareOptions {
 export async function shareSynced(
   ui: FrontEnd,
   tree: Tree,
-  folder: string,
+  typed: string,
   options: ShareOptions,
 ): Promise<void> {
+  const folder = realFolder(typed);
   await checkTerms(tree, options);
   const synced = (await foldersOf(tree)).find((one) => one.folder === folder);
   const volumes = await volumesOf(tree);
@@ -72,7 +74,7 @@ export async function shareSynced(
   const thin = await checkFolder(ui, tree, { folder, path, direction, thin: options.thin }, { volume: name });
   if (!left) await createVolumeFor(tree, name, folder);
   let isAdded = false;
-  await syncFolder(ui, tree, { folder, path, direction, thin }, {
+  await syncFolder(ui, tree, { folder, path, direction, thin, typed }, {
     meanwhile() {
       isAdded = true;
       // The question about history has come before the first change.

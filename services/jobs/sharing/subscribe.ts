@@ -166,7 +166,8 @@ export async function subscribeOn(
   if (toTakeUp !== undefined) await steps!.takeUpVolume(toTakeUp, name);
   if (synced !== undefined) {
     await checkSubfolder(tree, { of: "own", volume: name, path: inside });
-    await syncFolder(ui, tree, { folder: synced, path: joinPath(places[0], inside), direction, thin }, {
+    const path = joinPath(places[0], inside);
+    await syncFolder(ui, tree, { folder: synced, path, direction, thin, typed: options.sync }, {
       awaitsPeers: true,
       async meanwhile() {
         if (state === "whole") return;

@@ -1,5 +1,3 @@
-import { existsSync, realpathSync } from "node:fs";
-import { resolve } from "node:path";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { announceVaultLosses, askVaults, loadFormat, vaultArgument, vaultsOf } from "./client.ts";
@@ -8,6 +6,7 @@ import type { VaultPlan } from "../../vaults/mod.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { Exit } from "../../../os/mod.ts";
 import { checkSpace } from "../folders/check_space.ts";
+import { typedPath } from "../folders/typed_path.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { addWithSource } from "./add_with_source.ts";
 import {
@@ -224,10 +223,4 @@ function checkCompression(
       ? "The vault cannot compress in its present format: run this again once it is upgraded"
       : "The vault's compression is unchanged: run this on a node that may change the volume, and runs this version",
   );
-}
-
-/** The absolute path as the user's shell shows it. The working directory itself has no symlinks left in its path. */
-function typedPath(what: string): string {
-  const typed = resolve(Deno.env.get("PWD") ?? "", what);
-  return existsSync(typed) && realpathSync(typed) === realpathSync(what) ? typed : resolve(what);
 }
