@@ -1,6 +1,6 @@
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { parse } from "yaml";
-import { ignoreErrnoSync } from "../../os/mod.ts";
+import { ignoreErrno, ignoreErrnoSync } from "../../os/mod.ts";
 import { refuse, would } from "../base/command_line/dry_run.ts";
 import { Exit } from "../base/exit.ts";
 import { amountOf } from "../../services/jobs/folders/sync_folder.ts";
@@ -16,17 +16,33 @@ import {
 } from "../../services/jobs/vaults/find_source.ts";
 import { linksOutsideTexts } from "../../services/jobs/vaults/report_source.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
+import type { BackupOptions } from "../../services/jobs/vaults/back_up.ts";
+import { checkMounted, checkOtherDisk, checkParent } from "../../services/vaults/backup/vault_disk.ts";
+import { type BackupFile, readBackup } from "../../services/vaults/backup_file.ts";
 import { TERMINAL } from "../base/terminal_front_end.ts";
 
 /** `lux9 vault add FOLDER VAULT --dry-run`. It does not touch the vault. */
 export async function previewSource(
   what: string,
   vault: string,
-  options: SourceOptions & ConnectOptions,
+  options: BackupOptions & ConnectOptions,
 ): Promise<void> {
-  const { named } = findSource(TERMINAL, what, vaultArgument(vault).path, options, await knownAt(options));
+  const { path } = vaultArgument(vault);
+  const known = await knownAt(options);
+  const { named, isNew } = findSource(TERMINAL, what, path, options, known);
   if (named === undefined) throw new Exit("usage", "--dry-run is for --new-key, or for a folder");
   const { folder, survey } = named;
+  // Only the node can tell a folder's name without a slash from that of a member.
+  if (path !== undefined && vault.includes("/")) {
+    // A vault that has the volume already is not begun, so its disk is not checked.
+    const mayHaveVolume = (!isNew || options.takeOver) &&
+      namesIn(path).some((name) => name.startsWith("lux9-"));
+    if (!mayHaveVolume) {
+      await checkMounted(path, known.home === undefined ? [] : await backupsIn(known.home));
+      if (!options.sameDisk) await checkOtherDisk(path, [folder]);
+    }
+    await checkParent(path);
+  }
   const effects = [
     `back up ${folder} to ${vault}: ${amountOf(survey)}`,
     ...survey.leftOut.map(({ path, reason }) => `leave out ${path} (${reason})`),
@@ -34,6 +50,19 @@ export async function previewSource(
   ];
   if (options.json) printJson({ dryRun: true, would: effects, folder, ...survey });
   else would(effects);
+}
+
+async function backupsIn(home: string): Promise<BackupFile[]> {
+  const links = `${home}/vaults/links`;
+  // The node reports a damaged record, and does not use its vault.
+  const reads = namesIn(links).map((name) =>
+    ignoreErrno(["ENOENT", "EINVAL"], readBackup(`${links}/${name}`))
+  );
+  return (await Promise.all(reads)).flatMap((file) => file && !file.isRemoved ? [file] : []);
+}
+
+function namesIn(folder: string): string[] {
+  return ignoreErrnoSync(["ENOENT"], () => readdirSync(folder)) ?? [];
 }
 
 /** `lux9 vault add --new-key --dry-run` */

@@ -1,4 +1,5 @@
 /** Remembers the file system of a vault that is a folder, to tell an unplugged disk from a deleted backup. */
+import { dirname } from "node:path";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { ignoreErrno, isWithin, NineError } from "../../../os/mod.ts";
 import { localRealPath } from "../../folders/real_path.ts";
@@ -79,16 +80,11 @@ export async function checkMounted(path: string, known: readonly BackupFile[]): 
   }
 }
 
-/** Refuses to begin a vault on the disk of its own files, at a place for other disks. `added` is a folder that the volume will get. */
-export async function checkOtherDisk(
-  host: VaultsHost,
-  volume: string,
-  path: string,
-  added: string | undefined,
-): Promise<void> {
+/** Refuses to begin a vault on the disk of its own files, at a place for other disks. `sources` are the real paths of those files' folders. */
+export async function checkOtherDisk(path: string, sources: readonly string[]): Promise<void> {
   const real = await realPath(path);
   if (!MOUNT_PLACES.some((place) => isWithin(path, place) || isWithin(real, place))) return;
-  const source = (await sourcesOf(host, volume, added)).find((one) => isSameDisk(one, real));
+  const source = sources.find((one) => isSameDisk(one, real));
   if (source === undefined) return;
   throw new NineError(
     "EINVAL",
@@ -97,8 +93,14 @@ export async function checkOtherDisk(
   );
 }
 
-/** The real paths of the folders that have a volume's files. */
-async function sourcesOf(host: VaultsHost, volume: string, added?: string): Promise<string[]> {
+/** A vault's own folder is created, but not the folders above it. */
+export async function checkParent(path: string): Promise<void> {
+  if (await ignoreErrno(["ENOENT"], Deno.stat(dirname(path)))) return;
+  throw new NineError("ENOENT", `There is no folder ${dirname(path)}: check its name, or mount its disk`);
+}
+
+/** The real paths of the folders that have a volume's files. `added` is a folder that the volume will get. */
+export async function sourcesOf(host: VaultsHost, volume: string, added?: string): Promise<string[]> {
   const folders = (await host.foldersOf(volume)).map(({ folder }) => folder);
   if (added !== undefined) folders.push(added);
   if (folders.length === 0) return [await realPath(host.folder)];

@@ -24,7 +24,7 @@ import type { VaultParts } from "./vault_parts.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
 import { noteNamedPath } from "../../folders/links/named_paths.ts";
 import { realPath } from "../backup/file_system.ts";
-import { checkMounted, checkOtherDisk } from "../backup/vault_disk.ts";
+import { checkMounted, checkOtherDisk, checkParent, sourcesOf } from "../backup/vault_disk.ts";
 
 const TEMPORARY_KEYS =
   "The keys are temporary (AWS_SESSION_TOKEN), so backups stop when they expire. Run lux9 vault add again with keys that last";
@@ -62,14 +62,11 @@ export async function planVault(
   if ("path" in place) {
     if (!await ignoreErrno(["ENOENT"], Deno.stat(`${place.path}/${folder}`))) {
       await checkMounted(place.path, vaults.backups.active.map(({ file }) => file));
-      if (!command.allowsSameDisk) await checkOtherDisk(vaults.host, volume, place.path, command.folder);
+      if (!command.allowsSameDisk) {
+        await checkOtherDisk(place.path, await sourcesOf(vaults.host, volume, command.folder));
+      }
     }
-    if (!await ignoreErrno(["ENOENT"], Deno.stat(dirname(place.path)))) {
-      throw new NineError(
-        "ENOENT",
-        `There is no folder ${dirname(place.path)}: check its name, or mount its disk`,
-      );
-    }
+    await checkParent(place.path);
     await ignoreErrno(["EEXIST"], Deno.mkdir(place.path, { mode: 0o700 }));
   }
   const store = await connect(vaults.host, place, signal);

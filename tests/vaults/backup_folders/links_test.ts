@@ -45,4 +45,18 @@ Deno.test("a folder behind a symlink needs a backup", (t) =>
       await on("vault", "add", `${top}/one`, usb);
       await on("vault", "sync");
     });
+
+    await t.step("also if it was named to folder add, and the vault got the volume's name", async () => {
+      fs.mkdirSync(`${top}/three`);
+      fs.symlinkSync("three", `${top}/synced`);
+      await on("folder", "add", `${top}/synced`, "/data/synced");
+      await on("vault", "add", "data", usb);
+      fs.unlinkSync(`${top}/synced`);
+      fs.symlinkSync("two", `${top}/synced`);
+      await fails(/synced, but that now leads to \S+two/, "vault", "sync", "data");
+    });
+
+    await t.step("a dry run refuses the vaults that the command refuses", async () => {
+      await fails(/There is no folder/, "vault", "add", `${top}/two`, `${top}/unplugged/usb`, "--dry-run");
+    });
   }));
