@@ -228,6 +228,9 @@ function report(
     for (const line of text?.split("\n") ?? []) print(visible(line));
     for (const line of [...incidents, ...problems]) warn(visible(`${about}: ${line}`));
     for (const path of row.lackingFiles ?? []) warn(visible(`${about} lacks ${path}`));
+    if (row.lackingFiles?.length) {
+      warn("lux9 vault restore with --path FILE and --to FOLDER writes any intact parts of such a file");
+    }
   }
   if (rows.some(({ problems }) => problems.length > 0)) throw new Exit("failed", "");
 }

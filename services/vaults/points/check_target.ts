@@ -5,7 +5,7 @@ import { COMPANIONS } from "../../../state/store/sqlite_files.ts";
 import { type Entry, isFolder, unpackEntry } from "../archive/entry.ts";
 import { hasContents } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
-import { PART_PREFIX } from "./part_name.ts";
+import { isLeftByRestore } from "./part_name.ts";
 import type { Entries } from "../archive/parts.ts";
 
 /**
@@ -33,7 +33,7 @@ export async function checkTarget(
         const isJournal = COMPANIONS.some((end) =>
           name.endsWith(end) && entries.has(path.slice(0, -end.length))
         );
-        const isInside = parent !== "" && entries.has(parent) && !name.startsWith(PART_PREFIX);
+        const isInside = parent !== "" && entries.has(parent) && !isLeftByRestore(name);
         if (isJournal || isInside) throw refusal(`${folder}${path} is no part of this restore point`);
         continue;
       }

@@ -49,7 +49,9 @@ Deno.test("a restore pack by pack", async (t) => {
     });
   function assertHasAll(folder: string, but: string[] = []): void {
     const names = [...files.keys()].filter((name) => !but.includes(name));
-    assert.deepEqual(readdirSync(folder).sort(), names.sort());
+    const damaged = but.map((name) => `${name}.lux9-damaged`);
+    // A file of one chunk has no rest.
+    assert.deepEqual(readdirSync(folder).filter((name) => !damaged.includes(name)).sort(), names.sort());
     for (const name of names) assertBytes(readFileSync(`${folder}/${name}`), files.get(name)!);
   }
 
