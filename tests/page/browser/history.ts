@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { existsSync, mkdtempDisposableSync, readdirSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { flip } from "../../support/flip.ts";
 import { until } from "../../support/slowness.ts";
 import type { Person } from "./person.ts";
 
@@ -81,6 +84,32 @@ export async function gettingBack(me: Person): Promise<void> {
   assert.deepEqual(["thesis.txt", "thesis (2).txt"].map(read), ["finished", "draft"]);
   await lab.lux9("folder", "pause", folder);
   await lab.lux9("vault", "rm", "Papers", `${scratch}/usb`);
+}
+
+/** A download from a backup meets a bad bit, and the overview says so without any command. */
+export async function findingDamage(me: Person): Promise<void> {
+  const { page, lab } = me;
+  using scratch = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
+  const folder = `${scratch.path}/Scans`;
+  const usb = `${scratch.path}/usb`;
+  Deno.mkdirSync(folder);
+  Deno.writeFileSync(`${folder}/scan.tif`, randomBytes(2_000_000));
+  await lab.lux9("vault", "add", folder, usb);
+  const incident = async () => JSON.parse(await lab.lux9("vault", "ls", "--json"))[0].incident;
+  const packs = readdirSync(usb, { recursive: true }).map((name) => `${usb}/${name}`);
+  flip(packs.find((path) => Deno.statSync(path).size > 1e6)!, 500_000);
+  await me.open("time", "/vol/Scans/scan.tif");
+  await me.follow("Backups");
+  const link = page.getByRole("link", { name: /^Download the backup/ }).first();
+  await link.waitFor();
+  assert.equal(await incident(), undefined);
+  const [saving] = await Promise.all([page.waitForEvent("download"), link.click()]);
+  await saving.failure();
+  assert.match((await incident()).text, /1 object is changed/);
+  await page.goto(lab.url);
+  await me.sees(/1 object is changed/);
+  await lab.lux9("folder", "pause", folder);
+  await lab.lux9("vault", "rm", "Scans", usb);
 }
 
 export async function droppingAVersion(me: Person): Promise<void> {

@@ -24,7 +24,7 @@ import {
   zipping,
 } from "./daily_files.ts";
 import { editingDocuments } from "./documents.ts";
-import { droppingAVersion, gettingBack, mergingEdits } from "./history.ts";
+import { droppingAVersion, findingDamage, gettingBack, mergingEdits } from "./history.ts";
 import { advice, asking, servers } from "./node_views.ts";
 import { overview } from "./overview.ts";
 import { ownFolders } from "./own_folders.ts";
@@ -51,7 +51,7 @@ const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>
   "daily files": () => [sorting, selecting, zipping, skippingUploads, longNames, sharing, searchingContents],
   "the overview": () => [overview],
   "own folders": () => [ownFolders],
-  history: () => [gettingBack, droppingAVersion, mergingEdits],
+  history: () => [gettingBack, droppingAVersion, mergingEdits, findingDamage],
   photos: () => [photos],
   "servers, advice and ask": () => [servers, advice, asking, editingDocuments],
   "a pinned folder":
