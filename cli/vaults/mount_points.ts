@@ -23,8 +23,8 @@ import {
   openVolumes,
   type PointsOptions,
 } from "./open_points.ts";
-import { incompleteFiles } from "../../services/vaults/points/mod.ts";
-import { mountedText } from "./incomplete_text.ts";
+import { incompleteFiles, tornFiles } from "../../services/vaults/points/mod.ts";
+import { mountedText, tornEarlierText } from "./incomplete_text.ts";
 import { marksOf, pointRow } from "./point_text.ts";
 
 const FILES_NAMED_MAX = 20;
@@ -84,6 +84,10 @@ async function findVolumes(opening: Opening): Promise<Map<string, string>> {
         await points.entries(latest, [""]),
       );
       for (const file of files.slice(0, FILES_NAMED_MAX)) warn(visible(mountedText(name, file)));
+    }
+    const earlier = archive ? (await points.list()).filter(({ id }) => id !== latest?.id) : [];
+    for (const [path, count] of (await tornFiles(points, earlier)).entries().take(FILES_NAMED_MAX)) {
+      warn(visible(tornEarlierText(name, path, count)));
     }
     for (const problem of points.problems) warn(visible(`${name}: ${problem}`));
   }

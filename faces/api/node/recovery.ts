@@ -46,6 +46,7 @@ const RestorePoint = z.object({
   isUntrusted: z.boolean().optional(),
   isIncomplete: z.boolean().optional(),
   isUnfinished: z.boolean().optional(),
+  isTorn: z.boolean().optional().describe("A program was rewriting the file, so this copy cannot be read"),
 }).openapi("RestorePoint");
 const RestorePoints = z.object({
   points: z.array(RestorePoint),

@@ -24,4 +24,5 @@ export {
   RESTORE_POINTS,
   restorePointsOf,
   UNFINISHED_COPY_XATTR,
+  unfinishedAt,
 } from "./restore_points.ts";

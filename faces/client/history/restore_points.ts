@@ -6,11 +6,14 @@ import { locationOf } from "./queries.ts";
 export const RESTORE_POINTS = "/restore-points";
 /** The unlisted attribute of a point's directory that holds its `PointFacts` as JSON. */
 export const POINT_XATTR = "user.lux9.point";
-/** The unlisted attribute of a point's file that was stored as it was read while a program was rewriting it. */
+/** The unlisted attribute of a point's file that a program was writing. Its value is an `Unfinished`. */
 export const UNFINISHED_COPY_XATTR = "user.lux9.unfinished";
 const PAGE = 50;
 /** The other names, such as `latest`, show the same points again. */
 const DATED_NAME = /^[\d-]+T[\d.]+Z-[0-9a-f]{12}/;
+
+/** `growing`: it may be only the file's beginning. `torn`: its parts are from different moments, and it cannot be opened. */
+type Unfinished = "growing" | "torn";
 
 export interface PointFacts {
   time: string;
@@ -25,8 +28,13 @@ export interface PointFacts {
 
 export interface RestorePoints {
   /** Newest first. `source` is the path in that point. */
-  points:
-    (PointFacts & { vault: string; source: string; type: "file" | "directory"; isUnfinished?: boolean })[];
+  points: (PointFacts & {
+    vault: string;
+    source: string;
+    type: "file" | "directory";
+    isUnfinished?: boolean;
+    isTorn?: boolean;
+  })[];
   unreachable: { vault: string; reason: string }[];
   next?: string;
 }
@@ -58,15 +66,23 @@ export async function restorePointsOf(tree: Tree, path: string, cursor?: string)
     await using dir = await tree.walk(top);
     const facts: PointFacts = JSON.parse(new TextDecoder().decode(await dir.getxattr(POINT_XATTR)));
     const ofFile = !entry.isDirectory && { files: undefined, size: (await entry.getattr()).size };
-    const isUnfinished = ofFile && await ignoreErrno(["ENODATA"], entry.getxattr(UNFINISHED_COPY_XATTR));
+    const unfinished = ofFile && await unfinishedAt(tree, top + inside);
     page.points.push({
       ...facts,
       ...ofFile,
-      ...isUnfinished && { isUnfinished: true },
+      ...unfinished && { isUnfinished: true },
+      ...unfinished === "torn" && { isTorn: true },
       vault,
       type: entry.isDirectory ? "directory" : "file",
       source: top + inside,
     });
   }
   return { ...page, next: keys.length > PAGE ? keys[PAGE - 1] : undefined };
+}
+
+/** Undefined for a complete file of a restore point. */
+export async function unfinishedAt(tree: Tree, path: string): Promise<Unfinished | undefined> {
+  await using file = await tree.walk(path);
+  const value = await ignoreErrno(["ENODATA"], file.getxattr(UNFINISHED_COPY_XATTR));
+  return value && (new TextDecoder().decode(value) === "torn" ? "torn" : "growing");
 }

@@ -4,20 +4,14 @@ import { namesOf } from "../../../9p/mod.ts";
 import { counted } from "../../../lib/text/counted.ts";
 import { Errno, errnoOf, ignoreErrno, isWithin, joinPath, NineError, reasonOf } from "../../../os/mod.ts";
 import { STORED_BYTES_MAX } from "../../../state/store/thin_rows.ts";
-import {
-  askedFolders,
-  historyOf,
-  locationOf,
-  RESTORE_POINTS,
-  UNFINISHED_COPY_XATTR,
-} from "../history/mod.ts";
+import { askedFolders, historyOf, locationOf, RESTORE_POINTS, unfinishedAt } from "../history/mod.ts";
 import type { Files } from "../files/mod.ts";
 import type { Plan } from "./apply.ts";
 import { WHOLE_TREE } from "./atomic_restore.ts";
 import type { RestoreContext } from "./context.ts";
 import { LOST_REASON } from "./lost_files.ts";
 import { type Moment, type Past, pastBelow, pastOf, pathAt } from "./past.ts";
-import { type Source, withMoment } from "./plan.ts";
+import { type Change, type Source, withMoment } from "./plan.ts";
 import type { Restore } from "./restore.ts";
 import { isLoss, type PathChange, pathChanges, RestoreJob, type RestoreMode } from "./restore_job.ts";
 import { copyLooseFiles } from "./loose_files.ts";
@@ -49,6 +43,9 @@ type Outcome = Pick<RestoreReport, "changes" | "skipped" | "problem" | "undo">;
 
 const LISTED_MAX = 200;
 const SOURCE = /^\/(snap|restore-points\/[^/]+)\/[^/]+\/(?!@diff)./s;
+const COMPLETE_VERSION =
+  "For its last complete version, open the file's history and choose a backup that is marked neither Torn nor Unfinished";
+const TORN_REASON = `It is torn in this backup, as a program was rewriting it. ${COMPLETE_VERSION}`;
 
 export async function restoreItems(
   { files, isOwner, aroundCopy }: User,
@@ -68,12 +65,15 @@ export async function restoreItems(
   for (const top of topsOf(items.map(({ path }) => path))) obstacle = await job.begin(top, mode) ?? obstacle;
   const pastAt = pastReader(files);
   const plans: Plan[] = [];
+  const skipped: Outcome["skipped"] = [];
   let kept = 0;
   for (const item of items) {
     const present = await pastAt(item.path);
     const past = item.base === undefined ? present : { ...present, moments: [momentOf(item.base)] };
-    const plan = await job.plan(past, await sourceOf(job.context, past, item), mode);
-    kept += plan.kept;
+    const whole = await job.plan(past, await sourceOf(job.context, past, item), mode);
+    kept += whole.kept;
+    const { plan, torn } = await withoutTorn(job.context, whole);
+    for (const path of torn) skipped.push({ path, reason: TORN_REASON });
     if (plan.changes.length > 0) plans.push(plan);
   }
   const planned = plans.flatMap(pathChanges);
@@ -85,9 +85,9 @@ export async function restoreItems(
     );
   }
   if (dryRun) { for (const plan of plans) await warnOfThinLoss(job.context, plan); }
-  for (const plan of plans) await warnOfUnfinished(job.context, plan);
   const outcome: Outcome = dryRun ? { changes: planned, skipped: [] } : await carryOut(job, plans);
-  if (obstacle !== undefined && plans.length === 0) {
+  outcome.skipped = skipped.concat(outcome.skipped);
+  if (obstacle !== undefined && plans.length === 0 && skipped.length === 0) {
     outcome.problem = `The volume has these files, but ${obstacle}`;
   }
   const { create = [], replace = [], remove = [] } = Object.groupBy(outcome.changes, ({ action }) => action);
@@ -225,20 +225,26 @@ async function digestOf(files: Files, losses: readonly PathChange[]): Promise<st
   return hash("sha256", JSON.stringify(versions), "base64url");
 }
 
-/** Names the files that a vault has only as they were read while a program was writing them. */
-async function warnOfUnfinished({ files, notices }: RestoreContext, { past, changes }: Plan): Promise<void> {
-  for (const { action, below, source, formerBelow = below } of changes) {
-    if (action === "remove" || !isWithin(source.path, RESTORE_POINTS)) continue;
+/** Takes the torn files of a backup out of a plan, and warns of those that were still growing. */
+async function withoutTorn(
+  { files, notices }: RestoreContext,
+  plan: Plan,
+): Promise<{ plan: Plan; torn: string[] }> {
+  const changes: Change[] = [];
+  const torn: string[] = [];
+  for (const change of plan.changes) {
+    const { action, below, source, formerBelow = below } = change;
+    const path = plan.past.path + below;
     // The restore itself reports a file that cannot be read.
-    await using file = await ignoreErrno(["ENOENT", "EIO"], files.tree.walk(source.path + formerBelow));
-    if (!file || !await ignoreErrno(["ENODATA", "EACCES", "EIO"], file.getxattr(UNFINISHED_COPY_XATTR))) {
-      continue;
+    const unfinished = action !== "remove" && isWithin(source.path, RESTORE_POINTS) &&
+      await ignoreErrno(["ENOENT", "EACCES", "EIO"], unfinishedAt(files.tree, source.path + formerBelow));
+    if (unfinished === "torn") torn.push(path);
+    else changes.push(change);
+    if (unfinished === "growing") {
+      notices.warn(`${path} is unfinished in this backup, as a program was writing it. ${COMPLETE_VERSION}`);
     }
-    notices.warn(
-      `${past.path + below} is unfinished in this backup, as a program was writing it. ` +
-        "For its last complete version, open the file's history and choose a backup that is not marked Unfinished",
-    );
   }
+  return { plan: { ...plan, changes }, torn };
 }
 
 async function warnOfThinLoss({ files, notices }: RestoreContext, plan: Plan): Promise<void> {

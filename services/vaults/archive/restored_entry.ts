@@ -9,7 +9,7 @@ import {
 } from "../../../lib/rights/mod.ts";
 import { GROWING_XATTR } from "../../../state/store/growing_mark.ts";
 import type { Head, Point } from "../head/mod.ts";
-import { type Entry, isGrowing } from "./entry.ts";
+import type { Entry } from "./entry.ts";
 
 export interface Trust {
   /** The point may come from a thief. */
@@ -57,11 +57,11 @@ export function restoredEntry(stored: Entry, trust: Trust, onLost: (what: string
   return { ...restored, mode: acl ? modeWithoutAcl(mode, acl) : mode, xattrs: userAttributesOf(entry) };
 }
 
-/** The mark is no attribute of the user's. Outside a volume, a growing file counts as an unfinished one. */
+/** The mark is no attribute of the user's. */
 function withoutGrowingMark(entry: Entry): Entry {
   if (!entry.xattrs.has(GROWING_XATTR)) return entry;
   const xattrs = new Map(entry.xattrs.entries().filter(([name]) => name !== GROWING_XATTR));
-  return { ...entry, xattrs, isUnfinished: entry.isUnfinished || isGrowing(entry) };
+  return { ...entry, xattrs };
 }
 
 export function userAttributesOf({ xattrs }: Entry): Entry["xattrs"] {

@@ -2,6 +2,7 @@
 import { STORED_PATH_MIN } from "../../../9p/client_only.ts";
 import { NineError, pathOfText, type Qid, qidType, Qt, type RequestContext } from "../../../9p/mod.ts";
 import { Children } from "../../../lib/children.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
 import { isFolder } from "../archive/entry.ts";
 import { LATEST } from "../points/point_names.ts";
 import { LatestHold } from "./latest_hold.ts";
@@ -147,6 +148,23 @@ export class Stored extends InVault {
     const page = await super.children(after, call);
     this.#progress(after, call);
     return page;
+  }
+
+  /** Refuses a torn file, since a program that copies it reads no warning. */
+  async checkNotTorn({ signal }: RequestContext): Promise<void> {
+    const { entry, point, path } = this.item;
+    if (!entry.isUnfinished) return;
+    const earlier = await this.volume.points.lastComplete({ point: point!, path }, signal);
+    const remedy = earlier
+      ? `Its last complete version is in the restore point ${earlier}`
+      : "No earlier restore point has a complete version under this name";
+    throw new NineError(
+      "EIO",
+      `${this.path.slice(1)} is torn: a program was rewriting it while it was backed up. ${remedy}. ` +
+        `To get the torn copy: lux9 vault restore ${shellWord(this.volume.name)} VAULT --at ${point} --path ${
+          shellWord(path.slice(1))
+        } --to FOLDER`,
+    );
   }
 
   async read(offset: number, lengthMax: number, call: RequestContext): Promise<Uint8Array> {

@@ -16,6 +16,8 @@ export interface Item extends Location {
   readonly name: string;
   readonly entry: Entry;
   readonly nlink: number;
+  /** A program was still writing the file, so this may be only its beginning. */
+  readonly isGrowing: boolean;
   /** Only for the top of a point. */
   readonly facts?: PointFacts;
   /** A hash in hexadecimal. It is the same for the hard links of a file, and in all points in which the file is unchanged. */
@@ -29,6 +31,8 @@ export interface PointCalls {
   children(dir: Location, after: string, signal: AbortSignal): Promise<Item[]>;
   /** `content` is that of an entry. Throws EIO if the vault lacks some of the bytes. */
   read(content: Uint8Array, offset: number, length: number, signal: AbortSignal): Promise<Uint8Array>;
+  /** For an unfinished copy: the name of the point that has the file's last complete version, if there is one. */
+  lastComplete(file: Required<Location>, signal: AbortSignal): Promise<string | undefined>;
 }
 
 /** The paper key, or a node's secrets and the facts by which that node judges a head. */

@@ -1,8 +1,9 @@
 import { hash } from "node:crypto";
 import { NineError } from "../../../os/mod.ts";
-import { isFolder, unpackEntry } from "../archive/entry.ts";
+import { isFolder, isGrowing, unpackEntry } from "../archive/entry.ts";
 import type { Damage, Head, Point } from "../head/mod.ts";
-import { pointsByName } from "../points/point_names.ts";
+import { incompleteFiles } from "../points/incomplete_files.ts";
+import { datedName, pointsByName } from "../points/point_names.ts";
 import { RestorePoints } from "../points/restore_points.ts";
 import { isFileName } from "./file_name.ts";
 import { readOnlyStore } from "./head_watch.ts";
@@ -108,6 +109,14 @@ export class OpenVolume implements AsyncDisposable {
       .map(({ name, entry }) => this.#item(point, `${dir.path}/${name}`, name, entry));
   }
 
+  async lastComplete({ point: id, path }: Required<Location>): Promise<string | undefined> {
+    const point = this.#pointOf(id);
+    const entries = new Map([[path, this.#index.entry(point.number, path)!]]);
+    await this.#followCatalog();
+    const [file] = await incompleteFiles(this.#points, [...this.#byId.values()], point, entries);
+    return file?.earlier && datedName(file.earlier.point);
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.#stack.disposeAsync();
   }
@@ -121,7 +130,8 @@ export class OpenVolume implements AsyncDisposable {
   }
 
   #item(point: Point, path: string, name: string, packed: Uint8Array): Item {
-    const entry = shownEntry(unpackEntry(packed), trustIn(point, this.#points.head));
+    const stored = unpackEntry(packed);
+    const entry = shownEntry(stored, trustIn(point, this.#points.head));
     const nlink = entry.link ? this.#index.linkCount(point.number, entry.link) : 1;
     const facts = [entry.link || path, isFolder(entry) && point.id, point.isForeign, entry.mode, nlink];
     const identity = hash("sha256", JSON.stringify(facts) + packed.toBase64(), "hex");
@@ -131,17 +141,21 @@ export class OpenVolume implements AsyncDisposable {
       name,
       entry,
       nlink,
+      isGrowing: isGrowing(stored),
       identity,
       facts: path === "" ? factsOf(point) : undefined,
     };
   }
 
   /** Only contents need the catalog, so listings do not download it. */
-  async #chunk(id: Uint8Array): Promise<Uint8Array | undefined> {
-    const { vault } = this.#points;
-    if (!this.#isCatalogCurrent) await vault.followCatalog();
+  async #followCatalog(): Promise<void> {
+    if (!this.#isCatalogCurrent) await this.#points.vault.followCatalog();
     this.#isCatalogCurrent = true;
-    (await vault.chunks()).expectRandomAccess();
+  }
+
+  async #chunk(id: Uint8Array): Promise<Uint8Array | undefined> {
+    await this.#followCatalog();
+    (await this.#points.vault.chunks()).expectRandomAccess();
     return await this.#points.chunk(id);
   }
 

@@ -38,6 +38,10 @@ export class PointReader implements PointCalls {
     return this.#run(signal, (volume) => volume.contents.read(content, offset, length));
   }
 
+  lastComplete(file: Required<Location>, signal: AbortSignal): Promise<string | undefined> {
+    return this.#run(signal, (volume) => volume.lastComplete(file));
+  }
+
   /** Makes the next request look for a new head. */
   expire(): Promise<void> {
     return this.#turn.run(() => {

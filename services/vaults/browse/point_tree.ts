@@ -74,11 +74,12 @@ export function pointTree(
       if (node !== root) need(toSee(node), node.path, call);
       return attrOf(node);
     },
-    open(node, flags, call) {
+    async open(node, flags, call) {
       need(toSee(node), node.path, call);
       if (canWrite(flags) || flags & O.TRUNC) {
         throw new NineError("EROFS", "A restore point cannot be changed");
       }
+      if (node instanceof Stored) await node.checkNotTorn(call);
       return { turn: new Serial(), places: [] };
     },
     read(node, _listing, offset, into, call) {
@@ -115,7 +116,10 @@ export function pointTree(
       }
       const entry = entryOf(node, call);
       if (name === CONTENT_XATTR && entry?.content) return new TextEncoder().encode(entry.content.toHex());
-      if (name === UNFINISHED_COPY_XATTR && entry?.isUnfinished) return new Uint8Array();
+      if (name === UNFINISHED_COPY_XATTR && node instanceof Stored) {
+        if (node.item.entry.isUnfinished) return new TextEncoder().encode("torn");
+        if (node.item.isGrowing) return new TextEncoder().encode("growing");
+      }
       const value = entry?.xattrs.get(name);
       if (value === undefined) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
       return value;

@@ -42,6 +42,10 @@ export class PointsWorker implements PointCalls, AsyncDisposable {
     return this.#reader().read(content, offset, length, signal);
   }
 
+  lastComplete(file: Required<Location>, signal: AbortSignal): Promise<string | undefined> {
+    return this.#reader().lastComplete(file, signal);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     if (this.#running) this.#end(this.#running);

@@ -1,7 +1,7 @@
 import { COMPANIONS, splitCompanion } from "../../../state/store/sqlite_files.ts";
 import { isGrowing, unpackEntry } from "../archive/entry.ts";
 import { hasAllChunks } from "../archive/has_all_chunks.ts";
-import { lastComplete, type Version, versionsIn } from "../archive/last_complete.ts";
+import { firstFrom, lastComplete, type Version, versionsIn } from "../archive/last_complete.ts";
 import { type Entries, readChanges } from "../archive/parts.ts";
 import type { Point } from "../head/mod.ts";
 import type { RestorePoints } from "./restore_points.ts";
@@ -50,6 +50,24 @@ export async function incompleteFiles(
     kind,
     earlier: await lastComplete(versionsIn(changes.get(path) ?? [], before), hasContents),
   }));
+}
+
+/** For each torn file that the gaps of these points name, the number of those points in which it is torn. */
+export async function tornFiles(points: RestorePoints, some: readonly Point[]): Promise<Map<string, number>> {
+  const { head: { archive }, vault } = points;
+  const gaps = some.flatMap(({ gaps = [] }) => gaps.filter(({ kind }) => kind === "unfinished"));
+  const paths = new Set(gaps.flatMap(({ paths }) => paths));
+  const counts = new Map<string, number>();
+  if (archive === undefined || paths.size === 0) return counts;
+  for (const [path, changes] of await readChanges(vault.objects, archive, paths)) {
+    let count = 0;
+    for (const [i, { entry, point }] of changes.entries()) {
+      if (entry === null || !unpackEntry(entry).isUnfinished) continue;
+      count += firstFrom(some, changes[i + 1]?.point ?? Infinity) - firstFrom(some, point);
+    }
+    if (count > 0) counts.set(path, count);
+  }
+  return counts;
 }
 
 /** Looking at the chunks of all files would slow every restore down. */

@@ -4,6 +4,6 @@
  * @module
  */
 export { type Extracted, extractPoint } from "./extract.ts";
-export { type IncompleteFile, incompleteFiles } from "./incomplete_files.ts";
+export { type IncompleteFile, incompleteFiles, tornFiles } from "./incomplete_files.ts";
 export { RestorePoints } from "./restore_points.ts";
 export { ContentsLost } from "./file_contents.ts";

@@ -6,6 +6,7 @@ import { dirname } from "node:path";
 import { Files } from "../../../faces/client/files/mod.ts";
 import { restoreItems } from "../../../faces/client/restore/mod.ts";
 import { restorePointsOf } from "../../../faces/client/history/mod.ts";
+import { Errno } from "../../../os/mod.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 
@@ -51,6 +52,17 @@ Deno.test("a backup has a growing log, an unfinished copy, and its last complete
       const whole = await restore("busy", "--as", "again");
       assert.equal(whole.code, 1, whole.err);
       assert.match(whole.err, new RegExp(`disk.img is unfinished.*--at ${id}`));
+
+      const { points } = await restorePointsOf(node.client, "/vol/busy/disk.img");
+      const { source } = points.find(({ isTorn }) => isTorn)!;
+      await assert.rejects(node.client.readFile(source), { errno: Errno.EIO });
+      assert.match(await node.client.readText("/log/errors"), new RegExp(`disk.img is torn.*Z-${id}`));
+      const { skipped } = await restoreItems({ files: new Files(node.client), isOwner: true }, {
+        items: [{ path: "/data/copy", source: dirname(source) }],
+      });
+      assert.deepEqual(skipped.map(({ path }) => path), ["/data/copy/disk.img"]);
+      assert.match(skipped[0].reason, /torn.*last complete version/);
+      assert.equal(await on("ls", "/data/copy"), "app.log\n");
 
       const findings = async () => {
         const { findings } = JSON.parse(await node.client.readText("/advice.json"));
@@ -109,6 +121,7 @@ for (const flags of [[], ["--thin"]]) {
         const { points } = await restorePointsOf(node.client, "/vol/work/film.mp4");
         assert.equal(points.find(({ source }) => source.includes(id))!.isUnfinished, undefined);
         const { source } = points.find(({ isUnfinished }) => isUnfinished)!;
+        assert.ok((await node.client.readFile(source)).length >= 1_500_000);
         const { notes } = await restoreItems({ files: new Files(node.client), isOwner: true }, {
           items: [{ path: "/data", source: dirname(source) }],
           mode: "exact",

@@ -19,6 +19,7 @@ interface Point {
   readonly isUntrusted?: boolean;
   readonly isIncomplete?: boolean;
   readonly isUnfinished?: boolean;
+  readonly isTorn?: boolean;
 }
 
 interface Page {
@@ -65,10 +66,9 @@ function snapshotLabel(name: string): string {
   return /^before-restore-[\da-f]{4}/.test(name) ? "Before a restore" : visible(name);
 }
 
-function pointRow(
-  { time, vault, source, type, node, files, size, snapshot, isUntrusted, isIncomplete, isUnfinished }: Point,
-  { path, mayChange }: ViewContext,
-): HTMLElement {
+function pointRow(point: Point, { path, mayChange }: ViewContext): HTMLElement {
+  const { time, vault, source, type, node, files, size, snapshot } = point;
+  const { isUntrusted, isIncomplete, isUnfinished, isTorn } = point;
   const when = timeText(time, { withSeconds: true });
   const label = `the ${isUntrusted ? "untrusted " : ""}backup of ${when}`;
   const state = `As it is in ${label}`;
@@ -76,7 +76,7 @@ function pointRow(
     snapshot && span("tag", snapshotLabel(snapshot)),
     isUntrusted && span("tag removed", "Untrusted"),
     isIncomplete && span("tag removed", "Lacks files"),
-    isUnfinished && span("tag removed", "Unfinished"),
+    isUnfinished && span("tag removed", isTorn ? "Torn" : "Unfinished"),
   ];
   const sizes = size !== undefined &&
     (files === undefined ? sizeText(size) : `${plural(files, "file")}, ${sizeText(size)} in all`);
@@ -86,9 +86,9 @@ function pointRow(
       type === "file" ? when : h("a", { href: earlierLink(path, source, state) }, when),
       tags.map((tag) => tag && [" ", tag]),
     ],
-    [node, sizes, vault],
-    downloadLink({ path, source, type }, label),
-    mayChange &&
+    [node, sizes, vault, isTorn && "A program was rewriting the file: choose another backup"],
+    !isTorn && downloadLink({ path, source, type }, label),
+    mayChange && !isTorn &&
       restoreButton({
         what: visible(nameOf(path)),
         state,

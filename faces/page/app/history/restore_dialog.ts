@@ -99,7 +99,7 @@ async function askCopy({ what, state, items: [{ path, source }] }: RestoreChoice
   await askRestore({ what: visible(target), state, items: [{ path: target, source }] });
 }
 
-function effectsOf({ counts, changes, notes, problem }: Report, folder: string): Child {
+function effectsOf({ counts, changes, skipped, notes, problem }: Report, folder: string): Child {
   if (problem !== undefined) return h("p", { class: "banner" }, visible(problem));
   const sentences = (["create", "replace", "remove"] as const).filter((action) => counts[action] > 0)
     .map((action) => `${ACTIONS[action].verb} ${plural(counts[action], "item")}.`);
@@ -125,6 +125,7 @@ function effectsOf({ counts, changes, notes, problem }: Report, folder: string):
       "card restore-changes",
       scroller("Changes", rows, unlisted > 0 && div("muted", `And ${unlisted.toLocaleString()} more.`)),
     ),
+    skipped.map(({ path, reason }) => h("p", { class: "banner" }, visible(`Leaves out ${path}. ${reason}`))),
     notes.map((text) => h("p", { class: "banner" }, visible(text))),
   ];
 }
