@@ -135,7 +135,11 @@ async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promis
     );
   }
   try {
-    await subscribeOn(ui, tree, form.volume, { ...form, sync: folder, home: homeOption(ui.run.home) });
+    await subscribeOn(ui, tree, form.volume, {
+      ...form,
+      sync: withUserFolder(form.folder),
+      home: homeOption(ui.run.home),
+    });
   } catch (thrown) {
     // The node goes on with the volume's copy by itself, but does not add the folder.
     if (!(await foldersOf(tree)).some((one) => one.folder === folder)) {
