@@ -13,6 +13,7 @@ import {
   typeName,
 } from "../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../wire/field.ts";
+import type { Condition } from "../wire/leases.ts";
 import {
   type Body,
   type Message,
@@ -339,7 +340,7 @@ export class Client implements AsyncDisposable {
       unlisten: () => signal && this.#aborts.delete(signal, abort),
     });
     try {
-      this.#send(name, tag, body);
+      this.#send(name, tag, body, this.observer?.conditionsOf(name, signal));
       if (signal) this.#aborts.add(signal, abort);
       this.observer?.sent(name, tag, signal);
     } catch (thrown) {
@@ -416,10 +417,11 @@ export class Client implements AsyncDisposable {
     await this.#running;
   }
 
-  #send<K extends TName>(name: K, tag: number, body: Body<K>): void {
+  #send<K extends TName>(name: K, tag: number, body: Body<K>, conditions?: Condition[]): void {
     const { out } = this.#frames;
     const start = out.length;
     try {
+      if (conditions) this.#codec.encode(out, "Tif", tag, { conditions });
       this.#codec.encode(out, name, tag, body);
       if (out.length - start > this.#msize) {
         throw new NineError("EMSGSIZE", `${name} takes ${out.length - start} bytes, msize is ${this.#msize}`);
@@ -590,6 +592,8 @@ export class Client implements AsyncDisposable {
 }
 
 interface Observer {
+  /** The conditions that go in a Tif before the request. */
+  conditionsOf(name: TName, signal: AbortSignal | undefined): Condition[] | undefined;
   sent(name: TName, tag: number, signal: AbortSignal | undefined): void;
   /** `reply` may be an error or an Rflush, and its caller may have given up. */
   answered(expected: MessageName, reply: Message): void;

@@ -1,3 +1,4 @@
+import type { Condition } from "../wire/leases.ts";
 import type { Body, RName } from "../wire/messages.ts";
 import type { FileServer, User } from "./file_server.ts";
 import type { Account, Job } from "./accounts.ts";
@@ -41,6 +42,8 @@ export class Request<S extends RequestSession = RequestSession> implements Forwa
   consuming: LateRead & { readonly fid: RequestFid } | undefined;
   /** Called once, before its reply is written or when it ends without one. */
   beforeEnd: (() => void) | undefined;
+  /** Set if a Tif came before it. It fails without effect unless there are conditions, and all of them hold. */
+  conditions: readonly Condition[] | undefined;
   /** Set while a gate holds it. */
   heldAs: Job | undefined;
   /** The contents of a file that it has read or written. */

@@ -5,6 +5,7 @@ import { ALLOW_STALE_SUFFIX, MAX_READ_SUFFIX } from "../address.ts";
 import { errorText, isPlan9Kernel, plan9ErrorText } from "../error_text.ts";
 import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
+import { type Condition, CONDITIONAL } from "../wire/leases.ts";
 import {
   type Body,
   type Message,
@@ -56,10 +57,11 @@ export interface Listener {
   serveLeases?(session: Session): LeaseServer;
 }
 
-/** Answers one session's messages of `LEASES_VERSION`. Each method writes its own reply. */
+/** Answers one session's messages of `LEASES_VERSION`. `look` and `news` write their own replies. */
 export interface LeaseServer {
   look(message: Message<"Tlook">, request: SessionRequest): Promise<void>;
   news(message: Message<"Tnews">, request: SessionRequest): Promise<void>;
+  holds(condition: Condition, request: SessionRequest): Promise<boolean>;
   close(): void;
 }
 
@@ -80,6 +82,8 @@ const REASON_CHARS_MAX = 20_000;
  * the walk reports the cause.
  */
 const NOT_WALKED = new NineError("EBADF", "The walk to the fid has failed, or is still under way");
+/** Not logged either: the client goes on to check the names by itself. */
+const NOT_MET = new NineError("ESTALE", "A name leads to another file than the client expects");
 
 /**
  * The server's state for one client: its dialect, its fids and its requests in progress. A Tversion resets
@@ -122,6 +126,8 @@ export class Session {
   readonly server: FileServer;
   readonly #handlers: HandlerTables;
   #errorReplies = 0;
+  /** The Tif that the next request belongs to, and its size. */
+  #prefix: { readonly conditions: readonly Condition[]; readonly size: number } | undefined;
   /** Requests that are under way, and those that the gate holds. */
   readonly #waiting = new Map<number, Request>();
   /** Made when the first request goes through the gate. */
@@ -171,13 +177,17 @@ export class Session {
 
   /** Decodes and validates a request, and passes it to the gate or straight to its handler. */
   #dispatch(request: SessionRequest, type: number, from: Reader): MaybePromise<void> {
+    const prefix = this.#prefix;
+    // If a Tif is refused below, its request must fail too.
+    this.#prefix = type === MESSAGES.Tif.type && this.leases ? { conditions: [], size: 0 } : undefined;
+    request.conditions = prefix?.conditions;
     // A request is settled a few microtasks after its reply, and a quick client has used the tag again by then.
     const earlier = this.#waiting.get(request.tag);
     if (earlier?.dropped) this.#waiting.delete(request.tag);
     else if (earlier) {
       throw new NineError("EINVAL", `Tag ${request.tag} is in flight already: wait for its reply`);
     }
-    const size = from.left;
+    const size = from.left + (prefix?.size ?? 0);
     const message = this.codec.decode(type, request.tag, from);
     if (message === undefined || (type & 1) === 1) {
       throw new NineError(
@@ -193,6 +203,13 @@ export class Session {
     }
     if (this.dialect === undefined && message.kind !== "Tversion") {
       throw new NineError("EPROTO", `${message.kind} before Tversion: a session starts with Tversion`);
+    }
+    if (prefix && !CONDITIONAL.has(message.kind)) {
+      throw new NineError("EINVAL", `A ${message.kind} after a Tif; allowed: ${[...CONDITIONAL].join(", ")}`);
+    }
+    if (message.kind === "Tif") {
+      this.#prefix = { conditions: message.conditions, size };
+      return;
     }
     const { gate } = this.engine.accounts;
     const number = gate && fidOf(message);
@@ -216,7 +233,18 @@ export class Session {
         `${underWay} requests of the session are under way; the limit is ${WAITING_MAX}: flush some`,
       );
     }
-    return this.#handlers[this.codec.dialect][type]!(this, message as never, request);
+    const handler = this.#handlers[this.codec.dialect][type]!;
+    if (!request.conditions) return handler(this, message as never, request);
+    return this.#check(request.conditions, request).then(() => handler(this, message as never, request));
+  }
+
+  /** Runs in the request's own turn, so that the gate schedules the walks, and the change follows them at once. */
+  async #check(conditions: readonly Condition[], request: SessionRequest): Promise<void> {
+    const results = await Promise.all(conditions.map((one) => this.leases!.holds(one, request)));
+    if (request.dropped || request.flushed) {
+      throw new NineError("EINTR", `The ${request.name} was cancelled before it began`);
+    }
+    if (results.length === 0 || results.includes(false)) throw NOT_MET;
   }
 
   /** Called by the gate when it delays a request. The tag stays in use, and the request can be flushed. */
@@ -324,7 +352,7 @@ export class Session {
     // The client has gone or clunked the fid, so the interruption is expected and not logged.
     if (request.dropped && errno === Errno.EINTR) return;
     const reply = request.dropped ? undefined : { session: this, number: ++this.#errorReplies };
-    if (thrown !== NOT_WALKED) {
+    if (thrown !== NOT_WALKED && thrown !== NOT_MET) {
       this.engine.report({
         reply,
         user: request.user,

@@ -14,6 +14,17 @@ export const LEASES_MAX = 8192;
 export const LEASED_PATH_MAX = 512;
 /** A longer target of a symbolic link, in UTF-16 units, is left to Treadlink. */
 export const TARGET_MAX = 80;
+/** The conditions of one request. A rename has two: its file and its new directory. */
+export const CONDITIONS_MAX = 2;
+
+/** The requests that may follow a Tif. A Tremove may not, since it must clunk its fid even if it fails. */
+export const CONDITIONAL: ReadonlySet<string> = new Set([
+  "Tlook",
+  "Tsetattr",
+  "Tlink",
+  "Trename",
+  "Tunlinkat",
+]);
 
 /** `steps` of Tlook: what to do after the walk. */
 export const Step = {
@@ -33,6 +44,8 @@ export const Found = {
   READS_AHEAD: 4,
   /** The last name is missing, and so is the recipe that would compute it. */
   NO_RECIPE: 8,
+  /** The server knows Tif. An older one would refuse it, and still make the change behind it. */
+  TAKES_CONDITIONS: 16,
 } as const;
 
 /** `mode` of Tnews. Each mode first waits for the request `oldtag`, if that is under way. */
@@ -75,6 +88,10 @@ export const news = struct({
   granted: list(grant, 1024),
 });
 
+/** Holds if the names below `fid` lead to the file with this qid.path. */
+export const condition = struct({ fid: u32, wname: list(string, LOOK_NAMES_MAX), file: exact64 });
+
+export type Condition = ReturnType<typeof condition.read>;
 export type Description = ReturnType<typeof description.read>;
 export type Grant = ReturnType<typeof grant.read>;
 export type News = ReturnType<typeof news.read>;

@@ -23,7 +23,7 @@ import {
   u8,
 } from "./field.ts";
 import { ATTRIBUTES, type Stat, statField } from "./stat.ts";
-import { description, LOOK_ENTRIES_MAX, LOOK_NAMES_MAX, news } from "./leases.ts";
+import { condition, CONDITIONS_MAX, description, LOOK_ENTRIES_MAX, LOOK_NAMES_MAX, news } from "./leases.ts";
 
 /** walk(5): at most this many names in one Twalk. */
 export const MAXWELEM = 16;
@@ -260,6 +260,9 @@ export const MESSAGES = {
   Tnews: row(186, LEASES, { oldtag: u16, mode: u8 }),
   // size[4] Rnews tag[2] news
   Rnews: row(187, LEASES, { news }),
+  // size[4] Tif tag[2] n[2] n*(fid[4] nwname[2] nwname*(wname[s]) file[8])
+  // It has no reply, but belongs to the request that follows it with the same tag.
+  Tif: row(188, LEASES, { conditions: list(condition, CONDITIONS_MAX) }),
 } as const;
 
 type Messages = typeof MESSAGES;

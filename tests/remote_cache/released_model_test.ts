@@ -1,8 +1,9 @@
-/** `lux9 mount --allow-stale` needs nothing new of the other node. Here that node runs the code of a release, in this process. */
+/** The cache needs nothing new of the other node. Here that node runs the code of a release, in this process. */
 import { dirname } from "node:path";
 import { interopTest } from "../interop/interop_test_case.ts";
+import { checkChanges } from "./checked_changes.ts";
 import { playSeed } from "./model.ts";
-import type { TODAY } from "./world.ts";
+import { type TODAY, World } from "./world.ts";
 import { seeds } from "../support/seeds.ts";
 import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 
@@ -17,7 +18,7 @@ const MODULES = [
 ];
 
 interopTest(
-  `--allow-stale keeps its rule with the files of a node of ${PREVIOUS_RELEASE}`,
+  `the cache keeps its rules with the files of a node of ${PREVIOUS_RELEASE}`,
   await releaseMissing(PREVIOUS_RELEASE),
   async () => {
     await using stack = new AsyncDisposableStack();
@@ -27,5 +28,8 @@ interopTest(
     const modules = await Promise.all(MODULES.map((path) => import(`${root}/${path}`)));
     const farCode: typeof TODAY = Object.assign({}, ...modules);
     for (const seed of seeds(2, 100)) await playSeed(seed, { allowsStale: true, farCode });
+    // That node would refuse a Tif, and still make the change behind it.
+    await using world = await World.start({ farCode });
+    await checkChanges(world, "/host", 2);
   },
 );

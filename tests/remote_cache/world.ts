@@ -166,8 +166,21 @@ export class World implements Clock, AsyncDisposable {
     connection.run().finally(() => this.#connections.delete(connection));
   }
 
+  /** A session at the far node as the near node has one, but without a cache or a delay. */
+  async peer(): Promise<Tree> {
+    const [here, there] = duplexPair();
+    this.#servePeer(there);
+    return await Tree.attach(await Client.start(here, { asksForLeases: true }));
+  }
+
   #connect(): Duplex {
     const [here, there] = duplexPair().map((end) => this.#delayed(end));
+    this.#servePeer(there);
+    // As on a resumable stream of the mesh, silence does not end the connection.
+    return this.#link = { ...here, absence: { subscribe() {} } };
+  }
+
+  #servePeer(there: Duplex): void {
     const { call, exported, PeerLeases } = this.options.farCode;
     const { exports } = this.far.services.get(exported);
     const host = { namespace: this.far.policies.namespace, call };
@@ -175,8 +188,6 @@ export class World implements Clock, AsyncDisposable {
       identify: () => exports.user("near"),
       serveLeases: this.grantsLeases ? (session) => new PeerLeases(session, host, exports) : undefined,
     });
-    // As on a resumable stream of the mesh, silence does not end the connection.
-    return this.#link = { ...here, absence: { subscribe() {} } };
   }
 
   #delayed(end: Duplex): Duplex {

@@ -231,6 +231,20 @@ function changes(lookups: Lookups): Partial<Server> {
     ]);
   }
 
+  /** A change of the last of the dentries, which is made only if the other node still finds all of them by their names. */
+  function changeChecked(
+    dentries: readonly Dentry[],
+    call: RequestContext,
+    act: (call: RequestContext) => MaybePromise<void>,
+  ): Promise<void> {
+    return lookups.checked(
+      dentries,
+      call,
+      () => Promise.all(dentries.map((dentry) => verify(dentry, "asking", call))),
+      async (own) => await change(dentries.at(-1)!, own, () => act(own)),
+    );
+  }
+
   /** A new name follows a walk, which has brought the news unless the cache has answered it. */
   function verifyForNew(dir: Dentry, name: string, call: RequestContext): Promise<unknown> {
     return verify(dir, allowsStale(call) && lookups.takeSaidMissing(dir, name) ? "asking" : "leases", call);
@@ -246,8 +260,10 @@ function changes(lookups: Lookups): Partial<Server> {
       change(dentry, call, () => plain.fsync!(dentry, handle, dataOnly, call)),
     async setattr(dentry, wanted, handle, call) {
       const isHarmless = wanted.size === undefined && (wanted.mode === undefined || dentry.qid.type & Qt.DIR);
-      if (!handle) await verify(dentry, isHarmless ? "leases" : "asking", call);
-      await change(dentry, call, () => plain.setattr!(dentry, wanted, handle, call));
+      const set = (own: RequestContext) => plain.setattr!(dentry, wanted, handle, own);
+      if (!handle && !isHarmless) return await changeChecked([dentry], call, set);
+      if (!handle) await verify(dentry, "leases", call);
+      await change(dentry, call, () => set(call));
     },
     async create(dir, name, what, flags, call) {
       await verifyForNew(dir, name, call);
@@ -262,24 +278,30 @@ function changes(lookups: Lookups): Partial<Server> {
       await verifyForNew(dir, name, call);
       return await change(dir, call, (chained) => plain.make!(dir, name, what, chained));
     },
-    async link(dentry, dir, name, call) {
-      await Promise.all([verify(dentry, "asking", call), verify(dir, "asking", call)]);
-      await change(dir, call, () => plain.link!(dentry, dir, name, call));
-    },
+    link: (dentry, dir, name, call) =>
+      changeChecked([dentry, dir], call, (own) => plain.link!(dentry, dir, name, own)),
     async remove(dentry, call) {
       // A fid that has lost its name must not remove the file that has it now.
       const hasName = lookups.cached(dentry, call) !== undefined;
       // Those who hold the dentry need a fid to go on using the file.
       if (hasName && dentry.holds > 0) lookups.bind(dentry, call);
-      await verify(hasName ? dentry.parent! : dentry, "asking", call);
-      await change(dentry, call, () => hasName ? plain.unlink(dentry, call) : plain.remove!(dentry, call));
+      const checked = hasName ? dentry.parent! : dentry;
+      await lookups.checked(
+        [checked, dentry.parent ?? checked],
+        call,
+        () => verify(checked, "asking", call),
+        async (own, isConditional) => {
+          // A Tremove takes no conditions. With them, the name is known to lead to the file.
+          const remove = hasName || isConditional ? plain.unlink : plain.remove!;
+          await change(dentry, own, () => remove(dentry, own));
+        },
+      );
       lookups.remembered.forget(dentry);
     },
     async rename(dentry, dir, name, noReplace, call) {
       const replaced = dir.children.get(name);
       if (replaced?.holds) lookups.bind(replaced, call);
-      await Promise.all([verify(dentry, "asking", call), verify(dir, "asking", call)]);
-      await change(dir, call, () => plain.rename!(dentry, dir, name, noReplace, call));
+      await changeChecked([dentry, dir], call, (own) => plain.rename!(dentry, dir, name, noReplace, own));
       if (replaced) lookups.remembered.forget(replaced);
     },
     async setxattr(dentry, name, value, flags, call) {

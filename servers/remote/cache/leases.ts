@@ -3,7 +3,10 @@ import {
   abandon,
   attrOfGetattr,
   type Body,
+  type Condition,
+  CONDITIONAL,
   type Description,
+  Found,
   LEASES_MAX,
   NewsMode,
   NOFID,
@@ -73,6 +76,8 @@ export class Leases {
   readonly answers = new KeptAnswers();
   /** Grows with each revocation, and with each change by this node. */
   revision = 0;
+  /** Whether the other node knows Tif. Its first Rlook says so. */
+  takesConditions = false;
   #confirmedMs: number | undefined;
   #awaitsNews = false;
   #usedMs = 0;
@@ -86,9 +91,12 @@ export class Leases {
   readonly #shownMs = new Map<U64, number>();
   /** For each call in `follow`: the request for news that went out behind its last change. */
   readonly #followed = new Map<AbortSignal | undefined, Promise<boolean> | undefined>();
+  /** The conditions of each call in `provided`. */
+  readonly #conditions = new Map<AbortSignal | undefined, Condition[]>();
 
   constructor(readonly client: Client, readonly clock: Clock, readonly events: LeaseEvents) {
     client.observer = {
+      conditionsOf: (name, signal) => CONDITIONAL.has(name) ? this.#conditions.get(signal) : undefined,
       sent: (name, tag, signal) => this.#sent(name, tag, signal),
       answered: (expected, reply) => this.#answered(expected, reply),
     };
@@ -145,6 +153,26 @@ export class Leases {
     }
   }
 
+  /** Sends the conditions with each change or Tlook that `act` makes with the signal that it gets. */
+  async provided<T>(
+    conditions: Condition[],
+    signal: AbortSignal,
+    act: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    signal.throwIfAborted();
+    // The node's own calls share their signals.
+    const own = new AbortController();
+    const abort = () => own.abort(signal.reason);
+    signal.addEventListener("abort", abort);
+    this.#conditions.set(own.signal, conditions);
+    try {
+      return await act(own.signal);
+    } finally {
+      this.#conditions.delete(own.signal);
+      signal.removeEventListener("abort", abort);
+    }
+  }
+
   /** Sends a Tlook. The number of its `newfid` is given back unless a file was found. */
   async look(
     fields: Partial<Body<"Tlook">> & { fid: number },
@@ -190,6 +218,7 @@ export class Leases {
       if (CHANGES.has(expected.slice(1))) this.expectNews();
       return;
     }
+    if (reply.kind === "Rlook") this.takesConditions = (reply.found & Found.TAKES_CONDITIONS) !== 0;
     if (reply.news.revokesAll || reply.news.revoked.length > 0) this.revision++;
     for (const file of this.files.apply(reply.news, this.#shownMs)) this.#doubtFile(file);
     if (reply.kind === "Rlook" && reply.file.length > 0) {

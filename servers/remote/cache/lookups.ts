@@ -15,6 +15,7 @@ import {
 } from "../../../9p/mod.ts";
 import {
   type Body,
+  type Condition,
   type Description,
   Found,
   LOOK_NAMES_MAX,
@@ -296,10 +297,10 @@ export class Lookups {
     this.#opening.set(dentry, (this.#opening.get(dentry) ?? 0) + 1);
     try {
       // The route was chosen first, because news that arrive meanwhile could confirm a walk that inotify has yet to refute.
-      if (canWrite(fields.flags ?? 0)) {
-        await this.verifyNames(this.uncheckedNames(dentry, call).filter(isDirectory), "asking", call);
-      }
-      const looked = await this.#look(route, fields, call);
+      const look = (own: RequestContext) => this.#look(route, fields, own);
+      const above = canWrite(fields.flags ?? 0) ? this.uncheckedNames(dentry, call).filter(isDirectory) : [];
+      const verify = () => this.verifyNames(above, "asking", call);
+      const looked = await (above.length > 0 ? this.checked([above[0]], call, verify, look) : look(call));
       const file = looked?.file;
       if (file && this.requester.dentries().identify(dentry, { ...file.qid })) {
         return { ...looked, place: dentry, file };
@@ -320,6 +321,48 @@ export class Lookups {
       if (others > 0) this.#opening.set(dentry, others);
       else this.#opening.delete(dentry);
     }
+  }
+
+  /**
+   * Does what `verify` and then `act` do, in one round trip if each dentry still has its whole path. That is stricter than `verify`,
+   * which allows for a directory that was moved long ago, so `verify` decides after a failure.
+   */
+  async checked<T>(
+    dentries: readonly Dentry[],
+    call: RequestContext,
+    verify: () => Promise<unknown>,
+    act: (call: RequestContext, isConditional: boolean) => Promise<T>,
+  ): Promise<T> {
+    const conditions = this.#conditionsFor(dentries, call);
+    if (conditions) {
+      const { user, session } = call;
+      try {
+        return await this.leasesOf()!.provided(
+          conditions,
+          call.signal,
+          (signal) => act({ user, signal, session }, true),
+        );
+      } catch (thrown) {
+        if (errnoOf(thrown) !== Errno.ESTALE) throw thrown;
+      }
+    }
+    await verify();
+    return await act(call, false);
+  }
+
+  /** Undefined if no name is in doubt, or if the other node cannot check the dentries by their paths. */
+  #conditionsFor(dentries: readonly Dentry[], call: RequestContext): Condition[] | undefined {
+    const isInDoubt = (dentry: Dentry) =>
+      this.#freshRouteTo(dentry, call).wname.length > 0 || this.uncheckedNames(dentry, call).length > 0;
+    if (!this.leasesOf()?.takesConditions || !dentries.some(isInDoubt)) return undefined;
+    const { fid } = this.requester.link.current!.root;
+    const conditions: Condition[] = [];
+    for (const dentry of new Set(dentries)) {
+      const wname = dentry.path();
+      if (!wname?.length || wname.length > LOOK_NAMES_MAX || !looksStored(dentry.qid)) return undefined;
+      conditions.push({ fid, wname, file: dentry.qid.path });
+    }
+    return conditions;
   }
 
   /** Opens the dentry's own file, without its contents. Throws ESTALE if that file is gone. */

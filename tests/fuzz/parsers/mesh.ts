@@ -26,7 +26,7 @@ export const MESH: Readonly<Record<string, Parser>> = {
 
 /** Each list in them has one item. */
 function leaseMessages(): Message[] {
-  const names = ["Tlook", "Rlook", "Tnews", "Rnews"] as const;
+  const names = ["Tlook", "Rlook", "Tnews", "Rnews", "Tif"] as const;
   return names.map((name) => CODEC.any(name, (below) => Math.min(1, below - 1)) as Message);
 }
 

@@ -1,7 +1,9 @@
 import type { FileServer, Invalidation, Message, User } from "../../../../9p/mod.ts";
 import {
   closeOpened,
+  type Condition,
   type Fid,
+  Found,
   type LeaseServer,
   type News,
   NewsMode,
@@ -15,7 +17,7 @@ import {
 import type { Exports } from "../../exports/mod.ts";
 import { LeaseTable } from "./lease_table.ts";
 import { answerFound, answerMissing, checkLook, openLooked, walkNames } from "./look.ts";
-import { type LeaseHost, Survey } from "./survey.ts";
+import { type LeaseHost, optional, Survey } from "./survey.ts";
 
 /** A rename changes two names. The rest is for requests that run at the same time. */
 const OWN_CHANGES_MAX = 8;
@@ -71,7 +73,7 @@ export class PeerLeases implements LeaseServer {
             opened = undefined;
           }
           request.moved(answer.data.length);
-          request.reply("Rlook", { ...answer, news });
+          request.reply("Rlook", { ...answer, found: answer.found | Found.TAKES_CONDITIONS, news });
         };
       });
     } finally {
@@ -82,6 +84,18 @@ export class PeerLeases implements LeaseServer {
         session.server.drop?.(node);
       }
     }
+  }
+
+  async holds({ fid, wname, file }: Condition, request: Request): Promise<boolean> {
+    const { session } = this;
+    const from = session.fids.get(fid);
+    if (!from) return false;
+    // The request's own fid, which its errors name, is another one.
+    request.user = from.user;
+    const walked = await optional(() =>
+      session.during(from, request, walkNames(from.asFile(), wname, request))
+    );
+    return walked?.missing.length === 0 && session.server.qid(walked.node).path === file;
   }
 
   async news({ oldtag, mode }: Message<"Tnews">, request: Request): Promise<void> {
