@@ -45,7 +45,14 @@ export {
   UPTIME_XATTR,
   type Whence,
 } from "./xattrs.ts";
-export { CHECKING_SUFFIX, FLOCK_OWNER, holderOf, isOfCheckingMount, newMark } from "./server/locks/holder.ts";
+export {
+  CHECKING_SUFFIX,
+  FLOCK_OWNER,
+  GAP_PROBE,
+  holderOf,
+  isOfCheckingMount,
+  newMark,
+} from "./server/locks/holder.ts";
 export { GRACE_MS, type LockJournal, type LockRecord } from "./server/locks/lock_grace.ts";
 export { type Lock, LockTable, LockType, type OutsideLocks } from "./server/locks/lock_table.ts";
 export { NOBODY, NONUNAME, Principals } from "./principal.ts";

@@ -78,7 +78,7 @@ export class FileSystem {
     this.rootPath = root.map((name) => `/${name}`).join("");
     this.lengths = new Lengths(device, () => !this.isBorrowed);
     this.cache = new KernelCache(server, inodes, device, this.lengths);
-    this.locks = new Locks(server);
+    this.locks = new Locks(server, isNode);
     this.server = this.locks.lost.guard(server);
     this.attributeNames = new AttributeNames(server, this.cache);
   }
@@ -104,6 +104,10 @@ export class FileSystem {
         await (isDistant ? this.#walkFar(dir, name, call) : this.server.walk(dir.node, name, call));
       if (learning) await learning;
       const inode = await this.enter({ dir, name, node }, undefined, call);
+      // A directory on the way to a file is not read.
+      if (call.header.opcode === Opcode.LOOKUP && !inode.isDirectory) {
+        this.locks.lost.saw(call, dir.node, name, inode.attr);
+      }
       // The node answers this itself. Without it, the kernel would ask for the attributes again.
       if (isDistant && inode.isDirectory) await this.cache.learn(inode, call);
       if (inode.opens.length > 0) await this.lengths.admit(inode, inode.attr.size);
@@ -117,6 +121,7 @@ export class FileSystem {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       this.inodes.unlink(dir, name);
       if (call.header.opcode !== Opcode.LOOKUP) throw thrown;
+      this.locks.lost.saw(call, dir.node, name, "missing");
       this.moves.outdatedPaths.check(call.header.pid, dir);
       // The kernel may have come by a name that another directory has by now, and that one may have the file.
       const behind = this.cache.isReportedAtOnce(dir) && this.cache.serial?.catchUp();

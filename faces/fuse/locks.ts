@@ -55,12 +55,13 @@ export class Locks {
 
   readonly lost: LostLocks;
 
-  constructor(readonly server: FileServer<object>) {
+  constructor(readonly server: FileServer<object>, isNode: boolean) {
     this.lost = new LostLocks(
       server,
       (file) =>
         (this.#table.on(file.inode.id) as Held[]).filter(({ through }) => through === file)
           .map(({ pid, owner }) => ({ pid, isFlock: FLOCK_OWNER.test(owner.clientId) })),
+      isNode,
     );
   }
 
@@ -72,7 +73,7 @@ export class Locks {
       if (signal.aborted || this.#table.conflict(inode.id, lock)) return false;
       const type = isWalMembership(inode, wanted) ? await this.#joinWal(inode, wanted) : wanted.type;
       if (!await this.#send(lock.through, type, wanted)) return false;
-      if (inode.opens.includes(lock.through)) this.lost.confirmed(lock.through);
+      if (inode.opens.includes(lock.through)) this.lost.taken(lock.through);
       if (signal.aborted || !inode.opens.includes(lock.through)) await this.#takeBack(lock.through, wanted);
       else this.#table.take(inode.id, lock);
       // It may have been a write lock until now.
@@ -115,6 +116,7 @@ export class Locks {
       const [held] = this.#heldBy(inode, range.owner);
       if (!held) return;
       this.#table.release(inode.id, { ...range, owner: held.owner });
+      if (!this.holders(inode).has(held.through)) this.lost.released(held.through);
       this.#wake(inode);
       await this.#send(held.through, LockType.UNLOCK, range);
     });

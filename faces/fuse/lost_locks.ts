@@ -1,7 +1,9 @@
 import {
+  type Attr,
   Errno,
   errnoOf,
   type FileServer,
+  GAP_PROBE,
   type MaybePromise,
   NineError,
   O,
@@ -10,11 +12,14 @@ import {
   then,
 } from "../../9p/mod.ts";
 import { recover } from "../../lib/async/maybe_promise.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { within } from "../../lib/async/pause.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
+import type { Inode } from "./inodes.ts";
 import { hasOpen, isSameProcess, lineageOf, programOf } from "./kernel/caller.ts";
 import { Request, UNINTERRUPTED } from "./kernel/request.ts";
 import type { OpenFile } from "./open_file.ts";
+import { UsedFiles } from "./used_files.ts";
 
 /** For so long after the server's last answer about a lock, and after a look at a process, neither is asked again. */
 const TRUST_MS = 1000;
@@ -22,19 +27,9 @@ const TRUST_MS = 1000;
 const RETRIES_MAX = 10;
 const RETRY_MS = 50;
 const CALLERS_MAX = 1000;
-const PROBE = { type: "read", start: 0, length: 1, procId: 0, clientId: "" } as const;
-const CHANGES = [
-  "write",
-  "setattr",
-  "open",
-  "create",
-  "make",
-  "remove",
-  "unlink",
-  "rename",
-  "link",
-  "setxattr",
-];
+const PROBE = { type: "read", start: 0, length: 1, procId: 0, clientId: GAP_PROBE } as const;
+const CHANGES_OF_NAMES = ["create", "make", "remove", "unlink", "rename", "link"];
+const CHANGES = [...CHANGES_OF_NAMES, "write", "setattr", "open", "setxattr"];
 
 /** The processes that have taken locks through an open file. */
 type Takers = readonly { readonly pid: number; readonly isFlock: boolean }[];
@@ -53,23 +48,57 @@ interface Caller {
  *
  * Before a holder's change, the server is asked about locks that it has not confirmed for a second. A change that meets a new
  * connection sooner gets ENOLCK from `HeldLocks.admit`, upon which no lock counts as confirmed.
+ *
+ * A lock that has come back after a gap counts as lost if somebody else has changed a file that its holder had used.
  */
 export class LostLocks {
   /** The open files that have had locks, and when the server last confirmed them. */
   readonly #confirmedMs = new Map<OpenFile, number>();
   /** Locks on files that this mount has removed exclude nobody. */
   readonly #removed = new WeakSet<OpenFile>();
+  readonly #used = new Map<OpenFile, UsedFiles>();
+  /** For the locks that have had a gap: what has changed, if anything. */
+  readonly #afterGap = new Map<OpenFile, Promise<string | undefined>>();
   readonly #callers = new Map<number, Caller>();
 
-  constructor(readonly server: FileServer<object>, readonly takersOf: (file: OpenFile) => Takers) {}
+  constructor(
+    readonly server: FileServer<object>,
+    readonly takersOf: (file: OpenFile) => Takers,
+    /** Only a node reports gaps. */
+    readonly isNode: boolean,
+  ) {}
 
   /** Call it when the server has granted a lock. */
-  confirmed(file: OpenFile): void {
-    this.#confirmedMs.set(file, performance.now());
+  taken(file: OpenFile): void {
+    // A lock that is lost stays lost when its holder takes another one.
+    this.#confirmedMs.set(file, this.#afterGap.has(file) ? -Infinity : performance.now());
+    if (this.isNode) this.#used.getOrInsertComputed(file, () => new UsedFiles(this.server));
+  }
+
+  /** Call it when no lock is held through the file any more. */
+  released(file: OpenFile): void {
+    this.#used.get(file)?.[Symbol.dispose]();
+    this.#used.delete(file);
+    this.#afterGap.delete(file);
   }
 
   closed(file: OpenFile): void {
+    this.released(file);
     this.#confirmedMs.delete(file);
+  }
+
+  /** Call it when a program has looked at a name. A locked file is left to `LockedFiles`, which knows its holder's writes exactly. */
+  saw({ caller }: Request, dir: object, name: string, found: Attr | "missing" | "unknown"): void {
+    for (const [file, used] of this.#used) {
+      const isLocked = this.server.name(file.node) === name && this.server.parent(file.node) === dir;
+      if (!isLocked && this.#isHolder(caller, file)) used.saw(dir, name, found);
+    }
+  }
+
+  /** Opening a file gets its current attributes, but opening a directory does not. */
+  opened(request: Request, { node, attr, isDirectory }: Inode): void {
+    if (this.#used.size === 0) return;
+    this.saw(request, this.server.parent(node), this.server.name(node), isDirectory ? "unknown" : attr);
   }
 
   /** The server, with the check before each of its changes. */
@@ -79,8 +108,15 @@ export class LostLocks {
       return [name, (...args: unknown[]) => {
         const send = () => change.apply(server, args);
         if (this.#confirmedMs.size === 0 || name === "open" && !(Number(args[1]) & O.TRUNC)) return send();
-        const sent = this.#change(send, args.at(-1) as RequestContext, RETRIES_MAX);
-        return name === "remove" || name === "unlink" ? then(sent, () => this.#noteRemoved(args[0])) : sent;
+        const call = args.at(-1) as RequestContext;
+        const places = this.#used.size > 0 ? this.#placesOf(name, args) : [];
+        return then(this.#change(send, call, RETRIES_MAX), (result) => {
+          if (name === "remove" || name === "unlink") this.#noteRemoved(args[0]);
+          for (const [dir, child] of places) {
+            this.#noteChanged(call, dir, child, CHANGES_OF_NAMES.includes(name));
+          }
+          return result;
+        });
       }];
     });
     return { ...server, ...Object.fromEntries(guarded) };
@@ -113,7 +149,11 @@ export class LostLocks {
     if (!this.#confirmedMs.has(file)) return;
     const name = JSON.stringify(this.server.name(file.node));
     try {
-      await this.server.locks?.(file.node, file.handle)?.getlock(PROBE, call);
+      const answer = await this.server.locks?.(file.node, file.handle)?.getlock(PROBE, call);
+      if (answer?.clientId === GAP_PROBE) this.#checkUsed(file);
+      const checking = this.#afterGap.get(file);
+      const change = checking && await orAborted(checking, call.signal);
+      if (change) throw new NineError("EIO", `The serving node was down, and ${change}`);
     } catch (thrown) {
       if (call.signal.aborted) throw thrown;
       if (this.#confirmedMs.has(file) && errnoOf(thrown) !== Errno.EOPNOTSUPP) {
@@ -125,7 +165,31 @@ export class LostLocks {
         );
       }
     }
-    if (this.#confirmedMs.has(file)) this.confirmed(file);
+    if (this.#confirmedMs.has(file)) this.#confirmedMs.set(file, performance.now());
+  }
+
+  #checkUsed(file: OpenFile): void {
+    const used = this.#used.get(file);
+    if (!used) return;
+    const changes = Promise.all([this.#afterGap.get(file), used.findChange()]);
+    this.#afterGap.set(file, changes.then(([earlier, now]) => earlier ?? now));
+    this.#confirmedMs.set(file, -Infinity);
+  }
+
+  /** The names that a change concerns, by the arguments of `FileServer`. */
+  #placesOf(change: string, [first, second, third]: unknown[]): [object, string][] {
+    const node = first as object;
+    if (change === "create" || change === "make") return [[node, second as string]];
+    const own: [object, string] = [this.server.parent(node), this.server.name(node)];
+    return change === "rename" || change === "link" ? [own, [second as object, third as string]] : [own];
+  }
+
+  #noteChanged(call: RequestContext, dir: object, name: string, changesListing: boolean): void {
+    if (call instanceof Request) this.saw(call, dir, name, "unknown");
+    for (const used of this.#used.values()) {
+      used.changedHere(dir, name);
+      if (changesListing) used.changedHere(this.server.parent(dir), this.server.name(dir));
+    }
   }
 
   /**

@@ -255,6 +255,7 @@ export class FuseSession implements Receiver {
       }
       const later = operation(request, inode);
       const reply = later instanceof Promise ? await later : later;
+      if (opcode === Opcode.OPEN || opcode === Opcode.OPENDIR) this.#fs.locks.lost.opened(request, inode);
       if (this.#fs.isBorrowed && WITH_ATTRIBUTES.has(opcode)) this.#outdateWritten();
       if ((opcode === Opcode.WRITE || opcode === Opcode.FSYNC) && isMadeUp(inode.attr)) cache.surprised();
       device.reply(unique, 0, reply ?? undefined);

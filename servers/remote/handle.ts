@@ -36,6 +36,9 @@ export interface Handle {
   isReleased?: boolean;
   /** While its locks are not taken again: whether their mount has been told so, and whether it has reacted. */
   doubt?: "reported" | "known" | undefined;
+  /** How often its locks came back after a time in which others could take them, and how many of those times their mount knows. */
+  gaps?: number;
+  gapsReported?: number | undefined;
   /** The first write that no fsync has followed: its era, and when it was answered, by `Date` and by `performance`. */
   unsynced?: { readonly era: number; readonly wallMs: number; readonly monotonicMs: number } | undefined;
   /** The connection on which the current listing began. */

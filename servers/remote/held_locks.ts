@@ -1,6 +1,7 @@
 import {
   canRead,
   type FileLocks,
+  GAP_PROBE,
   holderOf,
   isOfCheckingMount,
   type LockRequest,
@@ -24,6 +25,8 @@ const LOCK_WAIT_MS = 1000;
 const RETRY = { firstMs: 200, lastMs: 3000 };
 /** Further locks end with the server's grace period. */
 const UNRELEASED_MAX = 10_000;
+/** A client id that holds no lock. */
+const ASKER = "probe";
 
 /** What `HeldLocks` needs of `OpenFiles`. */
 interface Files {
@@ -73,6 +76,10 @@ export class HeldLocks {
       getlock: async (lock, { signal }) => {
         if (handle.doubt) handle.doubt = "known";
         const held = await this.files.use(handle, signal, (file) => file.getlock(this.#marked(lock), signal));
+        if (lock.clientId.endsWith(GAP_PROBE) && this.#handles.get(handle) && hasNewGap(handle)) {
+          handle.gapsReported = handle.gaps;
+          return { ...lock, clientId: GAP_PROBE };
+        }
         const mark = this.#mark;
         return mark && held?.clientId.startsWith(mark)
           ? { ...held, clientId: held.clientId.slice(mark.length) }
@@ -82,39 +89,49 @@ export class HeldLocks {
   }
 
   /**
-   * Call it before a change is sent. If the caller is a mount whose locks did not come back with the connection, it throws ENOLCK
-   * until that mount has asked about them: only the mount knows whether the change is their holder's.
+   * Call it before a change is sent. If the caller is a mount whose locks did not come back with the connection, or only after a
+   * gap, it throws ENOLCK until that mount has asked about them: only the mount knows whether the change is their holder's.
    */
   admit({ session, signal }: RequestContext): Promise<void> | undefined {
     if (this.#handles.size === 0) return undefined;
     const doubtful = this.#handles.entries().flatMap(([handle, mount]) => {
       const isOwn = mount !== undefined && mount.session === session;
-      return isOwn && isDisconnected(handle) && handle.doubt !== "known" ? [handle] : [];
+      return isOwn && (isDisconnected(handle) || hasNewGap(handle)) && handle.doubt !== "known"
+        ? [handle]
+        : [];
     }).toArray();
     if (doubtful.length === 0) return undefined;
+    // The mount may learn of a gap while this change waits, but it has sent the change without that knowledge.
+    const reported = doubtful.map(({ gapsReported }) => gapsReported);
     return (async () => {
       await this.#link.life(signal);
       await orAborted(Promise.allSettled(doubtful.map((handle) => this.files.reopen(handle))), signal);
       const lost = doubtful.filter((handle) => this.#handles.has(handle) && isDisconnected(handle));
-      if (lost.length === 0) return;
+      if (lost.length === 0 && doubtful.every(({ gaps }, i) => gaps === reported[i])) return;
       for (const handle of lost) handle.doubt ??= "reported";
       throw new NineError(
         "ENOLCK",
-        `The connection to ${this.#link.name} was lost, and a lock has not come back with it`,
+        `The connection to ${this.#link.name} was lost, and a lock may have been lost with it`,
       );
     })();
   }
 
-  /** Takes locks again through a reopened file, or throws EIO. Returns whether the server has kept them all the time. */
-  async retake(file: RemoteFile, locks: readonly LockRequest[]): Promise<boolean> {
-    let wasKept = locks.length > 0 && await conflictOf(file, { ...locks[0], type: "write" }) === "own";
+  /** Takes locks again through a reopened file, or throws EIO. Returns whether the server says that no other holder has changed the file. */
+  async retake(handle: Handle, file: RemoteFile): Promise<boolean> {
+    const { locks } = handle;
+    if (locks.length === 0) return false;
+    const isOwn = async (asker: string) =>
+      await conflictOf(file, { ...locks[0], type: "write" }, asker) === "own";
+    const hadGap = this.#link.reclaimsLocks && !await isOwn(GAP_PROBE);
+    if (hadGap) handle.gaps = (handle.gaps ?? 0) + 1;
+    let wasKept = await isOwn(ASKER);
     for (const lock of locks) {
       const isTaken = await unlessRefused(file, file.lock(lock));
       if (isTaken) continue;
       wasKept = false;
       if (isTaken === false) {
         // A server that does not know the owner again may still hold the lock for the previous connection.
-        const again = { ...lock, waits: await conflictOf(file, lock) !== "other" };
+        const again = { ...lock, waits: await conflictOf(file, lock, ASKER) !== "other" };
         if (await unlessRefused(file, file.lock(again, AbortSignal.timeout(LOCK_WAIT_MS)))) continue;
       }
       throw new NineError(
@@ -241,15 +258,23 @@ function isDisconnected({ locks, life }: Handle): boolean {
   return locks.length > 0 && life.client.end !== undefined;
 }
 
+function hasNewGap({ gaps, gapsReported }: Handle): boolean {
+  return gaps !== gapsReported;
+}
+
 function isSameOwner(a: LockRequest, b: LockRequest): boolean {
   return a.procId === b.procId && a.clientId === b.clientId;
 }
 
 /** Who is in the way of a lock. It asks as another owner, so that the server names the lock's own owner too. */
-async function conflictOf(file: RemoteFile, lock: LockRequest): Promise<"own" | "other" | "unknown"> {
+async function conflictOf(
+  file: RemoteFile,
+  lock: LockRequest,
+  asker: string,
+): Promise<"own" | "other" | "unknown"> {
   const own = holderOf(lock.clientId);
   if (!own) return "unknown";
-  const held = await unlessRefused(file, file.getlock({ ...lock, clientId: "probe" }));
+  const held = await unlessRefused(file, file.getlock({ ...lock, clientId: asker }));
   // A program of the server's machine has no name, and its flock(2) does not show.
   if (!held || ["", "flock "].includes(held.clientId)) return "other";
   const holder = holderOf(held.clientId);

@@ -60,7 +60,7 @@ export class LockedFiles {
 }
 
 /** An empty file has nothing to lose, and each waiter's `exec 9>lock` gives it a new time. */
-function stampOf({ size, mtimeSec, mtimeNsec }: Attr): string {
+export function stampOf({ size, mtimeSec, mtimeNsec }: Attr): string {
   return size === 0 ? "empty" : `${size} ${mtimeSec}.${mtimeNsec}`;
 }
 

@@ -5,3 +5,4 @@
  */
 export { type Remote, remote, type RemoteOptions } from "./remote.ts";
 export type { Claim, Connect } from "./link.ts";
+export { stampOf } from "./locked_files.ts";

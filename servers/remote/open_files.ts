@@ -346,7 +346,7 @@ export class OpenFiles {
       try {
         await file.open(flags);
         const before = this.locked && locks.length > 0 ? await file.getattr() : undefined;
-        const wasKept = await this.locks.retake(file, locks);
+        const wasKept = await this.locks.retake(handle, file);
         await this.#checkContents(handle, file);
         await this.locked?.check(handle, file, wasKept ? before : undefined);
       } catch (thrown) {

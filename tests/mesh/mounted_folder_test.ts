@@ -105,6 +105,49 @@ interopTest(
       },
     );
 
+    await t.step(
+      "a holder stops if a local program has changed its files while the serving node was down",
+      async () => {
+        const [there, onDisk] = [`${top}/patient/jobs`, `${top}/served/jobs`];
+        // What the holder does first, and what happens on the disk.
+        const cases = [
+          { first: "cat number", local: "echo 2 >number", goesOn: false },
+          { first: "echo 2 >new; mv new number", local: "echo 3 >number", goesOn: false },
+          { first: "echo 1 >>lock; cat number", local: "echo 2 >number", goesOn: false },
+          { first: "test ! -e done", local: "touch done", goesOn: false },
+          { first: "ls", local: "touch next", goesOn: false },
+          { first: "cat number", local: "echo 1 >unrelated", goesOn: true },
+          {
+            first: "ls; cat number; echo 2 >new; mv new number; echo 3 >>number",
+            local: "true",
+            goesOn: true,
+          },
+        ];
+        await using jobs = new AsyncDisposableStack();
+        const holders: LockJob[] = [];
+        for (const [i, { first }] of cases.entries()) {
+          await Deno.mkdir(`${onDisk}/${i}`, { recursive: true });
+          await Deno.writeTextFile(`${onDisk}/${i}/number`, "1\n");
+          holders.push(jobs.use(await LockJob.start(`${there}/${i}/lock`)));
+          assert.ok(await holders[i].succeeds(`cd ${there}/${i} && (${first}) >/dev/null`));
+        }
+        await until("alpha is asked something after those changes", isReadable, WAIT_MS);
+        await restart(alpha, "SIGKILL", async () => {
+          for (const [i, { local }] of cases.entries()) {
+            await using job = await LockJob.start(`${onDisk}/${i}/lock`);
+            assert.ok(await job.succeeds(`cd ${onDisk}/${i} && ${local}`));
+          }
+        });
+        for (const [i, { first, goesOn }] of cases.entries()) {
+          assert.equal(await holders[i].succeeds(`echo 9 >${there}/${i}/number`), goesOn, first);
+          assert.equal(await Deno.readTextFile(`${onDisk}/${i}/number`) === "9\n", goesOn, first);
+        }
+        await jobs.disposeAsync();
+        await using next = await LockJob.start(`${there}/0/lock`);
+        assert.ok(await next.succeeds(`echo 9 >${there}/0/number`));
+      },
+    );
+
     await t.step({
       name: "commits on the disk during a restart of the serving node outlast the mount's program",
       ignore: !which("sqlite3"),

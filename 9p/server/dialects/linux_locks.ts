@@ -5,7 +5,7 @@ import type { Message } from "../../wire/messages.ts";
 import type { Fid } from "../fid.ts";
 import { type FileLocks, type LockRequest, type MaybePromise, then, type User } from "../file_server.ts";
 import type { Handlers, Session } from "../session.ts";
-import { holderOf, lastingOwner } from "../locks/holder.ts";
+import { GAP_PROBE, holderOf, lastingOwner } from "../locks/holder.ts";
 import { type Lock, type LockRange, LockType, type OutsideLocks } from "../locks/lock_table.ts";
 import { pathOf, type Request } from "../request.ts";
 
@@ -63,7 +63,8 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
     if (!elsewhere || elsewhere.outside) {
       const getattr = () => session.server.getattr(fid.node, fid.handle, request);
       const answered = then(
-        session.engine.grace?.isUnchanged(fileOf(session, fid), getattr),
+        !message.clientId.endsWith(GAP_PROBE) &&
+          session.engine.grace?.isUnchanged(fileOf(session, fid), getattr),
         (isUnchanged) => {
           if (!request.dropped) {
             replyConflict(conflictOf(session, message, type, fid, elsewhere, isUnchanged), message, request);

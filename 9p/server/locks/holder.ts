@@ -18,6 +18,12 @@ export const FLOCK_OWNER = /(^|:)flock /;
 /** The end of the client ids of a mount that asks about its locks when a change fails with ENOLCK. */
 export const CHECKING_SUFFIX = " checks";
 
+/**
+ * The client id with which such a mount asks. It also stands in the answer, once, if the file's locks did not hold against the
+ * programs of the serving machine for a time.
+ */
+export const GAP_PROBE = "was there a gap";
+
 const OF_CHECKING_MOUNT = new RegExp(`^([^:]+:)?(@[^:]+:)?[^:]+${CHECKING_SUFFIX}$`);
 const MARKED = /(?:^|:)(@(\d{1,10}-\w{1,40})\.\d{1,10}:.{0,400})$/s;
 

@@ -4,7 +4,10 @@ import {
   CHECKING_SUFFIX,
   Client,
   Engine,
+  Errno,
+  errnoOf,
   type FileServer,
+  GAP_PROBE,
   type LockRecord,
   LockType,
   NineError,
@@ -127,12 +130,25 @@ async function start(stack: AsyncDisposableStack, graceMs?: number) {
   const handle = await server.open!(node, O.RDWR, owner);
   const locks = server.locks!(node, handle)!;
   assert.ok(await locks.lock(LOCK, owner));
+  const gaps: string[] = [];
+  /** Like a mount, it asks about its lock after ENOLCK. */
+  async function write(): Promise<number> {
+    try {
+      return await server.write!(node, handle, 0, ONE_BYTE, owner);
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.ENOLCK) throw thrown;
+      const answer = await locks.getlock({ ...LOCK, clientId: GAP_PROBE }, owner);
+      if (answer?.clientId === GAP_PROBE) gaps.push(answer.clientId);
+      return await write();
+    }
+  }
   return {
     far,
     near,
     mount,
     locks,
-    write: async () => await server.write!(node, handle, 0, ONE_BYTE, owner),
+    gaps,
+    write,
     close: async () => await server.close!(node, handle, owner),
     mkdir: async (name: string) =>
       await server.make!(root, name, { mode: 0o40755, uid: "owner", gid: "owner" }, owner),
@@ -153,6 +169,7 @@ for (const name of ["near", "far"] as const) {
     assert.ok(await far.grants("other"));
     all[name].isReachable = true;
     assert.equal(await write(), 1);
+    assert.equal(all.gaps.length, name === "far" ? 1 : 0, "only the serving node holds the lock on the disk");
     assert.deepEqual([await near.grants(), await far.grants()], [false, false]);
     await locks.lock(UNLOCK, owner);
     await all[name].restart();
