@@ -130,6 +130,10 @@ export class Locks {
     this.#wake(file.inode);
   }
 
+  isLocked(inodeId: number): boolean {
+    return this.#table.on(inodeId).length > 0;
+  }
+
   /** The open files through which locks are held. */
   holders(inode: Inode): Set<OpenFile> {
     return new Set((this.#table.on(inode.id) as Held[]).map(({ through }) => through));

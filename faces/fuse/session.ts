@@ -87,6 +87,8 @@ const READING: ReadonlySet<number> = new Set([
   Opcode.POLL,
   Opcode.ACCESS,
 ]);
+/** Before it reads, the kernel may ask for the file's length. */
+const PARTS_OF_READ: ReadonlySet<number> = new Set([Opcode.READ, Opcode.GETATTR]);
 /** Changes that a second call would do twice, or take for a failure. An OPEN is one only with O_TRUNC. */
 const WITH_EFFECT: ReadonlySet<number> = new Set([
   Opcode.SETATTR,
@@ -262,8 +264,12 @@ export class FuseSession implements Receiver {
       if (!READING.has(opcode)) cache.changed(inode, request.seen?.get(inode.node), stamp);
     } catch (thrown) {
       if (!READING.has(opcode)) cache.failed();
-      const errno = errnoForKernel(thrown, request);
+      let errno = errnoForKernel(thrown, request);
       if (LOGGED.includes(errno)) this.#options.log(reasonOf(thrown));
+      // SQLite reports EIO from read(2) as a corrupt database, upon which some programs delete theirs.
+      if (errno === Errno.EIO && PARTS_OF_READ.has(opcode) && this.#fs.locks.isLocked(nodeid)) {
+        errno = Errno.ESTALE;
+      }
       if (errno === Errno.ESTALE && nodeid === Fuse.ROOT_ID) await this.#findRoot();
       device.reply(unique, errno);
     } finally {

@@ -108,7 +108,8 @@ interopTest(
     await t.step(
       "a holder stops if a local program has changed its files while the serving node was down",
       async () => {
-        const [there, onDisk] = [`${top}/patient/jobs`, `${top}/served/jobs`];
+        const there = `${top}/patient/jobs`;
+        const onDisk = `${top}/served/jobs`;
         // What the holder does first, and what happens on the disk.
         const cases = [
           { first: "cat number", local: "echo 2 >number", goesOn: false },
@@ -131,13 +132,21 @@ interopTest(
           holders.push(jobs.use(await LockJob.start(`${there}/${i}/lock`)));
           assert.ok(await holders[i].succeeds(`cd ${there}/${i} && (${first}) >/dev/null`));
         }
+        await Deno.writeTextFile(`${onDisk}/table`, "rows");
+        const table = jobs.use(await Deno.open(`${there}/table`, { read: true, write: true }));
+        await table.lock(true);
         await until("alpha is asked something after those changes", isReadable, WAIT_MS);
         await restart(alpha, "SIGKILL", async () => {
+          await Deno.writeTextFile(`${onDisk}/table`, "other rows");
           for (const [i, { local }] of cases.entries()) {
             await using job = await LockJob.start(`${onDisk}/${i}/lock`);
             assert.ok(await job.succeeds(`cd ${onDisk}/${i} && ${local}`));
           }
         });
+        // To SQLite, EIO would mean corruption.
+        await assert.rejects(table.read(new Uint8Array(10)), /Stale/);
+        // The jobs are children of this process, and so holders of its lock too.
+        await table.unlock();
         for (const [i, { first, goesOn }] of cases.entries()) {
           assert.equal(await holders[i].succeeds(`echo 9 >${there}/${i}/number`), goesOn, first);
           assert.equal(await Deno.readTextFile(`${onDisk}/${i}/number`) === "9\n", goesOn, first);
