@@ -4,7 +4,7 @@ import type { Tree } from "../../9p/mod.ts";
 import { Exit } from "../base/exit.ts";
 import { type LoggedError, readErrors, volumesOf } from "../../faces/client/control/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
-import { explanationOf } from "../base/text/explanation.ts";
+import { explanationOf, uncachedLines } from "../base/text/explanation.ts";
 import { type Level, withLevel } from "../base/command_line/level.ts";
 import { locate } from "../base/paths/locate.ts";
 import { print, printJson, printTable, visible } from "../base/output.ts";
@@ -43,8 +43,8 @@ async function why(
   const waits = await cacheErrors(tree, clean);
   if (level !== "brief" || errors.length === 0) { for (const line of waits) print(visible(line)); }
   if (waits.length > 0 && errors.length === 0) return;
-  const hides = errors.length === 0 ? await hidesRecipe(tree, clean) : undefined;
-  if (hides !== undefined) return print(hides);
+  const remarks = errors.length === 0 ? await remarksOn(tree, clean) : [];
+  if (remarks.length > 0) return print(remarks.join("\n"));
   if (errors.length === 0) {
     throw new Exit(
       "failed",
@@ -89,12 +89,12 @@ function printTotals(errors: readonly LoggedError[]): void {
   printTable([["COUNT", "CODE", "USER", "FIRST", "LAST"], ...rows], [0]);
 }
 
-/** Reports a stored file that hides a recipe's output. It is no error, but may surprise. */
-async function hidesRecipe(tree: Tree, path: string): Promise<string | undefined> {
-  if (tree.client.dialect !== "9P2000.L") return undefined;
+/** Reports a stored file that hides a recipe's output, and an output that is not cached. Neither is an error, but both may surprise. */
+async function remarksOn(tree: Tree, path: string): Promise<string[]> {
+  if (tree.client.dialect !== "9P2000.L") return [];
   const found = await explanationOf(tree, path).catch(() => undefined);
-  if (found === undefined || found.computed || found.hidden === undefined) return undefined;
-  return `${visible(path)}: ${found.what}`;
+  if (found?.computed) return uncachedLines(found.explanation);
+  return found?.hidden === undefined ? [] : [`${visible(path)}: ${found.what}`];
 }
 
 function isAbout({ path, request }: LoggedError, wanted: string): boolean {

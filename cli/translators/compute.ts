@@ -16,6 +16,7 @@ import {
   withConnectOptions,
 } from "../base/connect.ts";
 import { cleanPath } from "../base/tree_paths.ts";
+import { beginPass } from "./outputs/begin_pass.ts";
 import { CACHE_BYTES, computeAll, type PassOptions, summaryOf } from "./outputs/compute_all.ts";
 import { Mirror } from "./outputs/mirror.ts";
 import { untilSettled } from "./outputs/settle.ts";
@@ -94,6 +95,7 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
     await onPath(path, () => tree.stat(top));
     return await keepComputing(tree, connectOptions, top, { ...pass, target }, json);
   }
+  await beginPass(tree);
   const printed = new Set<string>();
   const onMessage = (line: string) => {
     if (!printed.has(line)) pass.onMessage(line);
@@ -143,6 +145,7 @@ async function keepComputing(
       if (!printed?.has(line)) show(line);
     };
     try {
+      await beginPass(tree);
       // A new connection has to name the copies again, and the folder may have been added to the tree.
       if (options.mirror && !known && target?.tree !== tree) {
         target = await TargetInTree.find(tree, options.mirror.folder);

@@ -3,7 +3,7 @@ import { Exit } from "../base/exit.ts";
 import { printDependents, printSources } from "./graph/mod.ts";
 import { differenceLines, versionDifferences } from "../../faces/client/modules/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
-import { type Explanation, explanationOf } from "../base/text/explanation.ts";
+import { type Explanation, explanationOf, uncachedLines } from "../base/text/explanation.ts";
 import { type Level, withLevel } from "../base/command_line/level.ts";
 import { locate, treePath } from "../base/paths/locate.ts";
 import { print, printJson, printTable, table, visible } from "../base/output.ts";
@@ -80,6 +80,7 @@ async function explain(
     print(`${visible(clean)}: ${found.what}`);
   } else if (level === "brief") print(sentenceOf(clean, found.explanation));
   else show(clean, found.explanation, level === "expert");
+  if (!json && found.computed) { for (const line of uncachedLines(found.explanation)) print(`\n${line}`); }
   if (!json && level !== "brief" && differences.length > 0) {
     print(`\n${differences.flatMap(differenceLines).map(visible).join("\n")}`);
   }

@@ -15,6 +15,7 @@ import { requestOf, type Step } from "./modules/local_run.ts";
 import { currentModule } from "./modules/current_module.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
 import { note, print, printJson, visible } from "../base/output.ts";
+import { uncachedText } from "../base/text/explanation.ts";
 import { styled } from "../base/terminal/mod.ts";
 
 interface Options {
@@ -87,7 +88,7 @@ export async function test(dir: string, { home, json }: Options): Promise<void> 
     "test",
   );
   const results: { name: string; problem?: string }[] = [];
-  const whyNoImage = new Set<string>();
+  const remarks = new Set<string>();
   for (const one of cases) {
     const further = await readFurther(one.using ?? {});
     const names = one.inputName === undefined ? [] : [one.inputName];
@@ -101,7 +102,7 @@ export async function test(dir: string, { home, json }: Options): Promise<void> 
           { module, argv },
           { stdin, env, further, names },
           join(folder.path, "output"),
-          whyNoImage,
+          remarks,
         ),
       module.manifest,
     );
@@ -114,9 +115,7 @@ export async function test(dir: string, { home, json }: Options): Promise<void> 
     );
     if (problem !== undefined) print(`      ${escapeLines(problem)}`);
   }
-  for (const why of whyNoImage) {
-    note(`This script has no image, so each run loads it anew, which is slower: ${visible(why)}`);
-  }
+  for (const remark of remarks) note(remark);
   const failed = results.filter(({ problem }) => problem !== undefined).length;
   if (json) printJson(results);
   else print(`${results.length - failed} passed, ${failed} failed`);
@@ -129,7 +128,7 @@ async function runCase(
   step: Step,
   { stdin, env, further, names }: CaseInput,
   spool: string,
-  whyNoImage: Set<string>,
+  remarks: Set<string>,
 ): Promise<RunResult> {
   const request = requestOf(step, {
     stdin: { kind: "bytes", bytes: stdin },
@@ -142,10 +141,15 @@ async function runCase(
       await withFurther(labelled([asInstalled(step)], further, names)[0], further, stdin),
     );
   }
-  const { failure, output, exitCode, stderr, whyNoImage: why } = await engine.run(
+  const { failure, output, exitCode, stderr, whyNoImage, asked } = await engine.run(
     env ? { ...request, env, isSeekable: true } : request,
   );
-  if (why !== undefined && !failure) whyNoImage.add(why);
+  if (whyNoImage !== undefined && !failure) {
+    remarks.add(
+      `This script has no image, so each run loads it anew, which is slower: ${visible(whyNoImage)}`,
+    );
+  }
+  if (asked) remarks.add(uncachedText(step.module.name, asked));
   if (failure && failure.reason !== "exit code") throw failure.error;
   if (output.kind === "bytes") return { exitCode, stdout: output.bytes, stderr };
   try {

@@ -12,3 +12,5 @@ export const STAT_XATTR = "user.lux9.stat";
 export const HIDING_XATTR = "user.lux9.hiding";
 /** Set on `/x`: paths, each ended by NUL, that wildcards pass over for the rest of this connection. */
 export const COPIES_XATTR = "user.lux9.copies";
+/** Read from `/x`: a pass of a build begins, whose requests on this connection all see one date. */
+export const BUILD_XATTR = "user.lux9.build";

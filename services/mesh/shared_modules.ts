@@ -1,6 +1,6 @@
 /**
  * Modules that recipes on shared volumes name. A stream of the kind `module` carries one question:
- * `ask {volume, recipe, name, wantsBytes}`, answered by `offer {hash, size, manifest}` and the `piece`s, or by closing.
+ * `ask {volume, recipe, name, wantsBytes}`, answered by `offer {hash, size, manifest, clock}` and the `piece`s, or by closing.
  */
 import { dirname, join } from "node:path";
 import { z } from "zod";
@@ -12,7 +12,7 @@ import type { PeerStream } from "../../mesh/network/connections/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
 import { type Module, MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
-import { NAME } from "../../translators/manifest/mod.ts";
+import { joinClock, NAME, splitClock } from "../../translators/manifest/mod.ts";
 import { parseRecipe, RECIPE_BYTES_MAX } from "../../translators/recipe/mod.ts";
 import type { Offer } from "../translators/missing_modules.ts";
 
@@ -38,6 +38,7 @@ const answer = z.object({
   hash: z.string().regex(/^[0-9a-f]{64}$/),
   size: z.number().int().min(0).max(MODULE_BYTES_MAX),
   manifest: z.string().optional(),
+  clock: z.string().optional(),
 });
 
 export interface ModuleHost {
@@ -104,7 +105,7 @@ export class SharedModules implements MeshPart {
       (await stream.next(AbortSignal.any([signal, AbortSignal.timeout(PIECE_MS)]))).payload;
     try {
       await stream.send(FRAME.ask, jsonBytes(asked));
-      const { hash, size, manifest } = answer.parse(jsonOf(await next()));
+      const { hash, size, manifest, clock } = answer.parse(jsonOf(await next()));
       const pieces: Uint8Array[] = [];
       for (let left = asked.wantsBytes ? size : 0; left > 0; left -= PIECE_BYTES) {
         pieces.push(await next());
@@ -114,7 +115,7 @@ export class SharedModules implements MeshPart {
           `${this.mesh.nameOf(key)} sent a piece of the module with a wrong length`,
         );
       }
-      return { hash, manifest, bytes: concatenate(pieces) };
+      return { hash, manifest: manifest && joinClock(manifest, clock), bytes: concatenate(pieces) };
     } finally {
       stream.close();
     }
@@ -136,7 +137,7 @@ export class SharedModules implements MeshPart {
     const manifest = await ignoreErrno(["ENOENT"], Deno.readTextFile(join(dirname(path), "manifest.yaml")));
     await stream.send(
       FRAME.offer,
-      jsonBytes({ hash, size, manifest }),
+      jsonBytes({ hash, size, ...manifest !== undefined && splitClock(manifest) }),
     );
     if (!wantsBytes) return;
     const bytes = await Deno.readFile(path);

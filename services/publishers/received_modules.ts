@@ -2,8 +2,8 @@ import { readdir, rm } from "node:fs/promises";
 import { z } from "zod";
 import { PIN_FILE, PUBLISHER_FILE } from "../../node/config/schema/package_pins.ts";
 import { hashFile, parseJson } from "../../node/releases/manifest/mod.ts";
-import { exists, NineError, replaceFile, syncFile } from "../../os/mod.ts";
-import { parseManifest } from "../../translators/manifest/mod.ts";
+import { exists, ignoreErrno, NineError, replaceFile, syncFile } from "../../os/mod.ts";
+import { joinClock, parseManifest } from "../../translators/manifest/mod.ts";
 import { builtInFolder } from "../translators/built_in_modules.ts";
 
 const MARK = z.object({
@@ -54,6 +54,12 @@ export class ReceivedModules {
   /** Moves the files of a fetched package into place. */
   async install(name: string, fetched: string, origin: Omit<Mark, "modules">): Promise<void> {
     await this.requireFree(name, origin.key);
+    const clock = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${fetched}/clock`));
+    if (clock !== undefined) {
+      const path = `${fetched}/manifest.yaml`;
+      await replaceFile(path, joinClock(await Deno.readTextFile(path), clock));
+      await Deno.chmod(path, 0o644);
+    }
     const manifest = parseManifest(await Deno.readFile(`${fetched}/manifest.yaml`));
     const hash = (await hashFile(`${fetched}/module.wasm`))?.sha256;
     if (manifest.name !== name || !hash) {

@@ -109,7 +109,6 @@ interopTest(
         ["settings()", /"settings.ini", which was not packed/, false],
         ["os.path.exists('other')", /"other", which is not in its sandbox/, true],
         ["glob.glob('*.ini')", /listed its own folder/, true],
-        ["str(datetime.date.today())", /read the clock/, true],
         ["locale.setlocale(locale.LC_ALL, 'en_US.UTF-8')", /acts as C/, true],
         ["locale.setlocale(locale.LC_ALL, 'de_DE.UTF-8')", /only the locale C/, false],
       ];

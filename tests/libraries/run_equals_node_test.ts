@@ -20,9 +20,8 @@ interopTest("lux9 run gives a node's random numbers and names", whyNot(), async 
 
   const ofFile = await shell("lux9 run ./ids.js,head,ids month");
   assert.equal(ofFile.stdout + ofFile.stderr, await text(tree, "/x/ids,head,ids/data/month"));
-  const ofPipe = await shell("cat month | lux9 run 'js:Date.now()+Math.random()'");
-  assert.equal(ofPipe.stdout, await text(tree, "/x/js:Date.now()+Math.random()/data/month"));
-  assert.match(ofPipe.stderr, /^js: Notice: .* read the clock/);
+  const ofPipe = await shell("cat month | lux9 run 'js:Math.random()'");
+  assert.equal(ofPipe.stdout, await text(tree, "/x/js:Math.random()/data/month"));
   assert.match((await shell("yes | lux9 run 'js:Math.random()'")).stderr, /long or slow stream/);
 });
 

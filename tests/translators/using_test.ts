@@ -112,12 +112,12 @@ interopTest("a recipe uses folders and patterns", whyNot(), async (t) => {
     },
   );
 
-  await t.step("--strict accepts the notice about the clock, and no other note", async () => {
+  await t.step("--strict accepts a notice, and no other note", async () => {
     const compute = () => run(LAUNCHER, ["--home", node.home, "compute", "/data/out", "--strict"]);
-    await resultOf({}, "Date.now()");
+    await resultOf({}, "setInterval(() => {}, 1)");
     const { code, stderr } = await compute();
     assert.equal(code, 0, stderr);
-    assert.match(stderr, /eval: Notice: .* read the clock/);
+    assert.match(stderr, /eval: Notice: The script's timers/);
     await resultOf({}, "console.error('Bad row: Notice: harmless')");
     assert.equal((await compute()).code, 1);
   });

@@ -18,6 +18,8 @@ export const ABOUT = z.strictObject({
   memoryBytes: z.number().nonnegative(),
   /** The module's standard error. */
   notes: z.string().optional(),
+  /** The run has asked for this, so the result is kept for its own build at most. */
+  asked: z.enum(["the date", "secure random bytes"]).optional(),
   /** The other node that made it. Costs and notes are then those of the whole pipeline, and each note names its module. */
   node: z.string().optional(),
 });

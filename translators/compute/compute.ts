@@ -19,6 +19,7 @@ import type { RemoteRuns } from "./remote/remote_runs.ts";
 import { culpritOf, missingGrantHint, ModuleFailure } from "./runs/module_failure.ts";
 import { type RunStage, type Step, stepsOf } from "./runs/steps.ts";
 import type { Askers } from "./runs/askers.ts";
+import { type Build, Builds, keyInBuild } from "./builds.ts";
 import { Evaluation, reportOf } from "./evaluation.ts";
 import { type Input, type InputName, Inputs, resultInput } from "./inputs/input.ts";
 import { keyOf } from "./key.ts";
@@ -59,7 +60,14 @@ interface Work {
   readonly spool: Spool;
   /** Whether it is one of the many runs of `lux9 compute`. */
   readonly isOfBuild: boolean;
+  readonly build: Build | undefined;
   onProgress(bytes: number): void;
+}
+
+/** The user who asks for an evaluation, and the build that it belongs to. */
+interface Asker {
+  readonly user: User;
+  readonly build: Build | undefined;
 }
 
 /** How many steps of a pipeline are cached. */
@@ -74,9 +82,11 @@ interface Found {
 
 /**
  * Results of pipelines: from the cache, from a run that is under way, or from one of its own. Modules see nothing but
- * their input, their arguments and what was granted to them; a result is kept under the hash of all of these.
+ * their input, their arguments and what was granted to them; a result is kept under the hash of all of these. A run that has
+ * asked for the date or for secure random bytes has seen more, so its result is kept only for its own build.
  */
 export class Compute {
+  readonly builds: Builds = new Builds();
   readonly #runs = new Map<string, SharedRun>();
   readonly #shortRuns = new ShortRuns();
   readonly #known: ComputeOptions;
@@ -121,11 +131,13 @@ export class Compute {
     path: string,
     steps: readonly Step[],
     inputs: Inputs,
-    { user }: RequestContext,
+    { user, session }: RequestContext,
     start: boolean,
   ): MaybePromise<Evaluation | undefined> {
     const { cache, remote } = this.#known;
-    const found = this.#find(steps, inputs.list);
+    const build = this.builds.of({ session });
+    const asker = { user, build };
+    const found = this.#find(steps, inputs.list, build);
     const isFound = found.step === steps.length;
     const job = remote && !isFound ? Job.of(steps, inputs.list) : undefined;
     return then(isFound ? cache.get(found.key) : job && cache.get(job.id), (cached) => {
@@ -148,13 +160,14 @@ export class Compute {
       if (mayLeave || inputs.list.some(({ fetch }) => fetch)) {
         // Releasing the inputs also ends a fetch that nobody waits for.
         evaluation.result().catch(() => {}).then(() => inputs.release());
-        const runHere = () => this.#fetchAndGo(evaluation, steps, inputs, user);
+        const runHere = () => this.#fetchAndGo(evaluation, steps, inputs, asker);
         (mayLeave ? remote!.run(job, evaluation, runHere) : runHere()).catch(fail);
       } else {
         // A damaged result is gone by now.
-        this.#go(evaluation, steps, inputs, isFound ? this.#find(steps, inputs.list) : found, user).catch(
-          fail,
-        );
+        this.#go(evaluation, steps, inputs, isFound ? this.#find(steps, inputs.list, build) : found, asker)
+          .catch(
+            fail,
+          );
       }
       return evaluation;
     });
@@ -162,7 +175,7 @@ export class Compute {
 
   /** The metadata of the result, if it is cached. */
   peek(steps: readonly Step[], inputs: readonly InputName[]): About | undefined {
-    if (this.#find(steps, inputs).step === steps.length) return steps.at(-1)!.report.about;
+    if (this.#find(steps, inputs, undefined).step === steps.length) return steps.at(-1)!.report.about;
     const job = Job.of(steps, inputs);
     return job && this.cache.peek(job.id);
   }
@@ -180,28 +193,30 @@ export class Compute {
     evaluation: Evaluation,
     steps: readonly Step[],
     inputs: Inputs,
-    user: User,
+    asker: Asker,
   ): Promise<void> {
     for (const { fetch } of inputs.list) if (fetch && evaluation.isWanted) await fetch();
     evaluation.inputs = inputs.list.map(reportOf);
-    const { step, key } = this.#find(steps, inputs.list);
+    const { step, key } = this.#find(steps, inputs.list, asker.build);
     const cached = step === steps.length ? await this.#known.cache.get(key) : undefined;
     if (cached) return this.#succeed(evaluation, cached);
     if (!evaluation.isWanted) return;
     inputs.hold();
-    await this.#go(evaluation, steps, inputs, this.#find(steps, inputs.list), user);
+    await this.#go(evaluation, steps, inputs, this.#find(steps, inputs.list, asker.build), asker);
   }
 
-  #find(steps: readonly Step[], inputs: readonly InputName[]): Found {
+  #find(steps: readonly Step[], inputs: readonly InputName[], build: Build | undefined): Found {
     let ordinary = ordinaryOf(steps[0], inputs);
     let key = "";
     for (const [i, step] of steps.entries()) {
       const { module, report } = step;
       if (module.grants.length > 0) return { step: i, key };
       const next = keyOfStep(step, [...furtherOf(step, inputs), ...ordinary]);
-      const about = this.#known.cache.peek(next);
+      const { cache } = this.#known;
+      const kept = build && module.hasRealClock && !cache.peek(next) ? keyInBuild(next, build) : next;
+      const about = cache.peek(kept);
       if (!about) return { step: i, key, next };
-      key = next;
+      key = kept;
       ordinary = [about];
       report.from = "cache";
       report.key = key;
@@ -216,8 +231,11 @@ export class Compute {
     steps: readonly Step[],
     inputs: Inputs,
     found: Found,
-    user: User,
+    asker: Asker,
   ): Promise<void> {
+    const { user, build } = asker;
+    /** False after another request's run of this step has turned out to be of no use to this one. */
+    let mayJoin = true;
     let sources: Inputs | undefined = inputs;
     let { step } = found;
     // Any stage may read further inputs, so they stay open to the end.
@@ -239,25 +257,30 @@ export class Compute {
         const run = this.#run(
           steps[step],
           selection ?? sources,
-          user,
-          inputs.isSpread,
+          { ...asker, isOfBuild: inputs.isSpread, mayJoin },
           step === found.step ? found.next : undefined,
         );
         selection?.release();
-        const isOwn = run.askers.first === user.name;
+        // Its bytes may be another request's secret, which shows only at its end.
+        const isInDoubt = steps[step].report.from === "running" && steps[step].module.hasRealClock === true;
+        const isOwn = run.askers.first === user.name && !isInDoubt;
         // The run holds the inputs, and the evaluation holds the run.
         if (isOwn) {
           sources.release();
           sources = undefined;
         }
-        evaluation.follow(run, step === steps.length - 1);
+        evaluation.follow(run, step === steps.length - 1 && !isInDoubt);
         await run.ended;
         // A run that was refused to another user is retried as this user.
         if (sources && run.isRefused && evaluation.isWanted) continue;
+        const result = run.result!;
+        const isOfSameBuild = build && result?.key === keyInBuild(steps[step].report.key, build);
+        mayJoin = !(isInDoubt && result?.about.asked && !isOfSameBuild);
+        if (sources && !mayJoin && evaluation.isWanted) continue;
         sources?.release();
         sources = undefined;
-        const result = run.result!;
         steps[step].report.about = result.about;
+        steps[step].report.key = result.key;
         if (!evaluation.isWanted) return;
         if (++step === steps.length) return evaluation.succeed(result);
         sources = outputOf(result, steps[step - 1].module.name);
@@ -272,14 +295,13 @@ export class Compute {
   #run(
     step: Step,
     sources: Inputs,
-    user: User,
-    isOfBuild: boolean,
+    { user, build, isOfBuild, mayJoin }: Asker & { readonly isOfBuild: boolean; readonly mayJoin: boolean },
     key = keyOfStep(step, sources.list),
   ): SharedRun {
     const { module, report } = step;
     report.key = key;
     // A module with grants may depend on any granted file, so its result is neither cached nor shared.
-    const isKept = module.grants.length === 0;
+    const isKept = module.grants.length === 0 && mayJoin;
     const before = isKept ? this.#runs.get(key) : undefined;
     if (before && !before.isAborted) {
       report.from = "running";
@@ -299,6 +321,7 @@ export class Compute {
           askers,
           spool,
           isOfBuild,
+          build,
           onProgress,
         };
         return await this.#runModule(work);
@@ -319,7 +342,7 @@ export class Compute {
   }
 
   async #runModule(
-    { step, key, sources, call, askers, spool, isOfBuild, onProgress }: Work,
+    { step, key, sources, call, askers, spool, isOfBuild, build, onProgress }: Work,
   ): Promise<Result> {
     const { module, argv, tree } = step;
     const { library, cache, granted } = this.#known;
@@ -343,6 +366,7 @@ export class Compute {
         limits: { ...limits, outputBytes },
         isSeekable: tree !== undefined,
         seed: Uint8Array.fromHex(key),
+        date: module.hasRealClock && (build?.dateMs ?? Date.now()),
         stdin: bytes ? { kind: "bytes", bytes } : { kind: "stream", size, read },
         preopens,
         output: { inlineBytesMax: INLINE_BYTES_MAX, spool: spool.path, onProgress },
@@ -396,18 +420,20 @@ export class Compute {
       const about: About = {
         ...costs,
         ...(notes !== "" && { notes }),
+        ...(ran.asked && { asked: ran.asked }),
         ...(seal instanceof Promise ? await seal : seal),
       };
       health.ended(costs, module.hash, askers.answerable, key);
-      const isKept = module.grants.length === 0;
+      const isKept = module.grants.length === 0 && (!ran.asked || build !== undefined);
+      const keptAs = ran.asked && build ? keyInBuild(key, build) : key;
       if (ran.output.kind === "bytes") {
         const { bytes } = ran.output;
         return isKept
-          ? cache.putBytes(key, bytes, about, askers.answerable)
+          ? cache.putBytes(keptAs, bytes, about, askers.answerable)
           : new Result(key, about, "", bytes);
       }
       return isKept
-        ? await cache.putFile(key, spool, about, askers.answerable)
+        ? await cache.putFile(keptAs, spool, about, askers.answerable)
         : cache.passing(key, spool, about);
     } catch (thrown) {
       throw new NineError(errnoOf(thrown), `The result of ${module.name}: ${reasonOf(thrown)}`);

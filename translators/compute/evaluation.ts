@@ -40,6 +40,7 @@ export class Evaluation {
   mtimeSec: number;
   /** The read bits that all its inputs have, and that the directories above those leave. */
   readers: number;
+  readonly #hasUnrepeatableInput: boolean;
   readonly #inputNotes: readonly string[];
   #result: Result | undefined;
   #failure: { readonly thrown: unknown } | undefined;
@@ -61,6 +62,7 @@ export class Evaluation {
     this.inputs = inputs.map(reportOf);
     this.readers = readersOf(inputs);
     this.mtimeSec = inputs.reduce((latest, { mtimeSec }) => Math.max(latest, mtimeSec), 0);
+    this.#hasUnrepeatableInput = inputs.some(({ isUnrepeatable }) => isUnrepeatable);
     this.#inputNotes = fitNotes([...leftOut, ...new Set(inputs.flatMap(({ notes }) => notes ?? []))]);
   }
 
@@ -70,6 +72,11 @@ export class Evaluation {
       about?.notes?.split("\n").map((line) => about.node ? line : `${name}: ${line}`) ?? []
     );
     return [...this.#inputNotes, ...own];
+  }
+
+  /** Whether a module, here or for an input, has asked for the date or for secure random bytes. */
+  get isUnrepeatable(): boolean {
+    return this.#hasUnrepeatableInput || this.stages.some(({ about }) => about?.asked !== undefined);
   }
 
   /** False when nobody wants the result any more. */

@@ -14,6 +14,11 @@ export interface RunRequest {
   readonly seed: Uint8Array;
   /** Replaces `seed`. It is called when the guest first wants random bytes, since it may have to wait for the whole input. */
   readonly lateSeed?: () => Promise<Uint8Array>;
+  /**
+   * The date that the guest sees, in ms since 1970, or "live" for a clock that goes on. With it, a script also gets secure random
+   * bytes. Without it, the date is 2000-01-01, and all random bytes follow from the seed.
+   */
+  readonly date?: number | "live" | undefined;
   /** The files inside the module with that hash. The engine sets this. */
   readonly packed?: { readonly hash: string; readonly bytes: Uint8Array };
   readonly stdin: Stdin;
@@ -125,7 +130,11 @@ export interface RunResult {
   readonly memoryBytes: number;
   /** Why each run has to load this script anew, as a clause such as "it uses random numbers while it loads". Escape it. */
   readonly whyNoImage?: string;
+  /** The first thing that the guest has asked for and that the next run would not get again. */
+  readonly asked?: Asked;
 }
+
+export type Asked = "the date" | "secure random bytes";
 
 /** Why a run failed, for counters; the error is for the reader and the log. */
 export type FailureReason =

@@ -9,6 +9,7 @@ import { isPythonModule, isScriptModule } from "../script/mod.ts";
 import type { Grants } from "./grants.ts";
 import { Health } from "./health.ts";
 import type { Module } from "./module.ts";
+import { hasRealClock } from "./real_clock.ts";
 
 /** A longer module is refused unread. */
 export const MODULE_BYTES_MAX = 64 * 1024 * 1024;
@@ -104,6 +105,7 @@ export class Library {
       manifest,
       grants: [],
       ...(isScriptModule(bytes) || isPythonModule(bytes)) && { isScript: true },
+      ...hasRealClock(bytes, manifest) && { hasRealClock: true },
     };
     keep(module);
     return this.#withGrants(module);

@@ -9,6 +9,8 @@ export interface Module {
   readonly hash: string;
   /** It carries a script in JavaScript or Python. */
   readonly isScript?: true;
+  /** It can ask for the date, and gets the real one. */
+  readonly hasRealClock?: true;
   readonly size: number;
   readonly manifest: Manifest;
   /** The requested capabilities that the owner has granted to this hash. */

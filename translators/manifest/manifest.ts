@@ -78,6 +78,9 @@ const manifestSchema = z.strictObject({
     .describe("the further inputs that it takes from a recipe, or true for all"),
   parameters: z.array(parameter).max(PARAMETERS_MAX).default([])
     .describe("in order; an argument without a name is for the first"),
+  clock: z.enum(["real", "fixed"]).optional().describe(
+    "fixed: the date is 2000-01-01 and all random bytes are simulated, so that every result can be cached; a module in Go must choose",
+  ),
   requires: z.array(z.enum(["components", "exceptions", "files"])).max(3).optional()
     .describe("added by install, so that a node whose engine lacks these features refuses the module"),
   limits: limits.default({}),

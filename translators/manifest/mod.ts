@@ -13,5 +13,6 @@ export {
   parseManifest,
   readsText,
 } from "./manifest.ts";
+export { joinClock, splitClock } from "./clock_key.ts";
 export { NAME } from "./name.ts";
 export { runLimits } from "./run_limits.ts";

@@ -5,7 +5,7 @@ const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 /** Runs a module without input or arguments, and keeps its output in memory. */
 export async function trialRun(
   engine: WasmEngine,
-  request: Pick<RunRequest, "module" | "limits" | "env" | "isLoadOnly">,
+  request: Pick<RunRequest, "module" | "limits" | "env" | "isLoadOnly" | "date">,
 ): Promise<RunResult & { stdout: Uint8Array }> {
   const nothing = new Uint8Array(0);
   const result = await engine.run({

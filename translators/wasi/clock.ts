@@ -9,11 +9,13 @@ export interface Clock {
 }
 
 export interface RunClockOptions {
-  /** The one time of day that the run sees. */
-  readonly realtimeNs?: bigint;
+  /** The time of day, after the guest has slept for so long. */
+  readonly dateNs?: (sleptNs: bigint) => bigint;
   /** How much later each look at the monotonic clock is. */
   readonly stepNs?: bigint;
 }
+
+const YEAR_2000_NS = 946_684_800_000_000_000n;
 
 /**
  * A clock that is the same in every run: the time of day stands still, the monotonic clock goes one step on at each
@@ -22,34 +24,35 @@ export interface RunClockOptions {
  */
 export class RunClock implements Clock {
   readonly resolutionNs: bigint;
-  #realtime: bigint;
+  readonly #dateNs: (sleptNs: bigint) => bigint;
+  #slept = 0n;
   #monotonic = 0n;
 
   /** 2000-01-01 and a microsecond, unless told otherwise. */
-  constructor({ realtimeNs = 946_684_800_000_000_000n, stepNs = 1000n }: RunClockOptions = {}) {
-    this.#realtime = realtimeNs;
+  constructor({ dateNs = (sleptNs) => YEAR_2000_NS + sleptNs, stepNs = 1000n }: RunClockOptions = {}) {
+    this.#dateNs = dateNs;
     this.resolutionNs = stepNs;
   }
 
   realtimeNs(): bigint {
-    return this.#realtime;
+    return this.#dateNs(this.#slept);
   }
 
   monotonicNs(): bigint {
     return this.#monotonic += this.resolutionNs;
   }
 
-  /** Both times. Getting them does not count as a look at the clock. */
-  get times(): readonly [realtimeNs: bigint, monotonicNs: bigint] {
-    return [this.#realtime, this.#monotonic];
+  /** Its state. Getting it does not count as a look at the clock. */
+  get times(): readonly [sleptNs: bigint, monotonicNs: bigint] {
+    return [this.#slept, this.#monotonic];
   }
 
-  set times(times: readonly [realtimeNs: bigint, monotonicNs: bigint]) {
-    [this.#realtime, this.#monotonic] = times;
+  set times(times: readonly [sleptNs: bigint, monotonicNs: bigint]) {
+    [this.#slept, this.#monotonic] = times;
   }
 
   advance(ns: bigint): void {
-    this.#realtime += ns;
+    this.#slept += ns;
     this.#monotonic += ns;
   }
 }

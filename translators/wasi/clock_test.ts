@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { RunClock } from "./clock.ts";
 
 Deno.test("RunClock: the time of day stands still, the monotonic clock goes one step on at each look", () => {
-  const clock = new RunClock({ realtimeNs: 5n, stepNs: 10n });
+  const clock = new RunClock({ dateNs: (sleptNs) => 5n + sleptNs, stepNs: 10n });
   assert.deepEqual([clock.realtimeNs(), clock.realtimeNs()], [5n, 5n]);
   assert.deepEqual([clock.monotonicNs(), clock.monotonicNs()], [10n, 20n]);
 });

@@ -9,6 +9,7 @@ import {
   SOURCES_XATTR,
 } from "../../../servers/computed/mod.ts";
 import { reasonOnPath } from "../../../faces/client/control/mod.ts";
+import { GALLERY } from "../../../translators/gallery/mod.ts";
 import { Exit } from "../exit.ts";
 import { visible } from "../output.ts";
 
@@ -34,6 +35,7 @@ const schema = z.object({
       wallUs: number,
       memoryBytes: number,
       notes: text.optional(),
+      asked: text.optional(),
     })
       .optional(),
   })),
@@ -94,6 +96,19 @@ export async function explanationOf(tree: Tree, path: string): Promise<Found> {
       : `a stored file, which hides the output of ${visible(hidden)}: remove or rename it to see that output`,
     ...(hidden === undefined ? {} : { hidden }),
   };
+}
+
+/** For a translator that has asked for the date or for secure random bytes. */
+export function uncachedText(name: string, asked: string): string {
+  const advice = (GALLERY as readonly string[]).includes(name)
+    ? ""
+    : ' If it only stamps or times its work, add the line "clock: fixed" to its manifest.yaml.';
+  return `${visible(name)} has asked for ${visible(asked)}, so its result is not cached.${advice}`;
+}
+
+/** Those sentences for the stages of an explanation. */
+export function uncachedLines({ stages }: Explanation): string[] {
+  return stages.flatMap(({ name, about }) => about?.asked ? uncachedText(name, about.asked) : []);
 }
 
 /** The `.fn` file beside a path. If it is a recipe, it makes a file there unless one is stored. */

@@ -5,7 +5,7 @@ import { keyOf } from "../../../translators/compute/key.ts";
 import { asksForNames } from "../../../translators/compute/runs/labels.ts";
 import type { RunRequest } from "../../../translators/engine/mod.ts";
 import { galleryFolder } from "../../../translators/gallery/mod.ts";
-import type { Module } from "../../../translators/library/mod.ts";
+import { hasRealClock, type Module } from "../../../translators/library/mod.ts";
 import { isPythonModule, isScriptModule } from "../../../translators/script/mod.ts";
 import { HashedInput } from "./hashed_input.ts";
 import { isGalleryName } from "./local_modules.ts";
@@ -58,7 +58,8 @@ export function asInstalled(
   { module, argv }: Pick<LocalStage, "module" | "argv">,
 ): { module: Module; argv: readonly string[] } {
   const isScript = isScriptModule(module.bytes) || isPythonModule(module.bytes) || undefined;
-  return { module: { ...module, isScript, size: module.bytes.length, grants: [] }, argv };
+  const facts = { isScript, hasRealClock: hasRealClock(module.bytes, module.manifest) || undefined };
+  return { module: { ...module, ...facts, size: module.bytes.length, grants: [] }, argv };
 }
 
 /** Most built-in modules draw random numbers only for hash tables, and so need not wait for their input. */

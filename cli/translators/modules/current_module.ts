@@ -1,6 +1,7 @@
 import { basename, dirname, join, normalize } from "node:path";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { exists, NineError, statIfThere } from "../../../os/mod.ts";
+import { checkClockIsChosen } from "../../../translators/library/mod.ts";
 import {
   buildScriptFile,
   buildTranslator,
@@ -30,7 +31,9 @@ export async function currentModule(path: string, engine?: WasmEngine): Promise<
     const { bytes, manifest } = await buildScriptFile(path, nameFrom(path), buildOptions(engine));
     return moduleFrom(path, bytes, manifest);
   }
-  return await readModuleFiles(path);
+  const files = await readModuleFiles(path);
+  checkClockIsChosen(files.bytes, files.manifest, files.path);
+  return files;
 }
 
 /** Builds a stale script. A folder may be a stranger's, so its command or environment takes an explicit build. */

@@ -1,4 +1,5 @@
 import { GALLERY, galleryFolder, type GalleryName } from "../../../translators/gallery/mod.ts";
+import { checkClockIsChosen } from "../../../translators/library/mod.ts";
 import { basename, dirname, join } from "node:path";
 import { modulesFolder } from "../../../node/home/mod.ts";
 import { exists, NineError, statIfThere } from "../../../os/mod.ts";
@@ -19,6 +20,7 @@ export async function findLocal(name: string, home: string, engine: WasmEngine):
   }
   if (name.includes("/")) {
     const files = await readModuleFiles(name);
+    checkClockIsChosen(files.bytes, files.manifest, files.path);
     const folder = dirname(files.path);
     if (basename(files.path) === WASM && exists(join(folder, "build.json"))) {
       const { whyStale }: typeof import("../../../translators/sdk/mod.ts") = await import(

@@ -9,6 +9,7 @@ import {
   type Stdin,
   type WasmEngine,
 } from "../../../translators/engine/mod.ts";
+import { hasRealClock } from "../../../translators/library/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import { furtherOf } from "../../../translators/compute/runs/labels.ts";
@@ -62,6 +63,8 @@ export function requestOf(
     },
     // For test cases, and for a stream whose end is not in sight.
     seed: createHash("sha256").update(JSON.stringify(["lux9 run", module.hash, ...argv])).digest(),
+    // The input may be a stream that goes on for days.
+    date: hasRealClock(module.bytes, module.manifest) ? "live" : undefined,
     stdin,
     output,
     caller: "run",

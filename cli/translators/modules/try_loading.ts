@@ -1,6 +1,7 @@
 import { escapeLines } from "../../../lib/text/escape.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { WasmEngine } from "../../../translators/engine/mod.ts";
+import { hasRealClock } from "../../../translators/library/mod.ts";
 import { runLimits } from "../../../translators/manifest/mod.ts";
 import { trialRun } from "../../../translators/sdk/mod.ts";
 import { note, visible, warn } from "../../base/output.ts";
@@ -12,7 +13,13 @@ export async function tryLoading(
   engine: WasmEngine,
 ): Promise<void> {
   const limits = runLimits(manifest.limits);
-  const { failure, stderr } = await trialRun(engine, { module: { hash, bytes }, limits, isLoadOnly: true });
+  const date = hasRealClock(bytes, manifest) ? Date.now() : undefined;
+  const { failure, stderr } = await trialRun(engine, {
+    module: { hash, bytes },
+    limits,
+    date,
+    isLoadOnly: true,
+  });
   if (!failure) return;
   // The node may be on another machine, which has an engine and more time.
   if (failure.reason === "unavailable" || failure.reason === "deadline") {

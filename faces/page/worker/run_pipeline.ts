@@ -61,7 +61,7 @@ async function fetchKept(path: string): Promise<Response> {
 async function runModule(module: WebAssembly.Module, args: string[], input: Uint8Array) {
   const stdout = gathered(OUTPUT_BYTES_MAX, true);
   const stderr = gathered(NOTES_BYTES_MAX, false);
-  const clock = new RunClock();
+  const clock = new RunClock({ dateNs: () => BigInt(Date.now()) * 1_000_000n });
   const process = new WasiProcess({
     args,
     env: [],
@@ -77,7 +77,7 @@ async function runModule(module: WebAssembly.Module, args: string[], input: Uint
     stderr,
     preopens: [],
     clock,
-    random: new ChaCha20(new Uint8Array(SEED_BYTES)),
+    random: new ChaCha20(crypto.getRandomValues(new Uint8Array(SEED_BYTES))),
     sleep: (ns) => clock.advance(ns),
   });
   const functions = WASI_FUNCTIONS.map(({ name, params, call }) => [

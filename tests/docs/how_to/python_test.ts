@@ -30,23 +30,41 @@ interopTest(
       return await currentModule(`${folder}/one.py`, engine);
     }
     /** The output, or the error. */
-    async function resultOf(imports: string, expression: string): Promise<string> {
+    async function resultOf(imports: string, expression: string, date?: number): Promise<string> {
       const { bytes, hash, manifest } = await build(
         `import ${imports}\ndef translate(input): return ${expression}`,
       );
       const { failure, stdout } = await trialRun(engine, {
         module: { bytes, hash },
         limits: runLimits(manifest.limits),
+        date,
       });
       return failure?.error.message ?? new TextDecoder().decode(stdout);
     }
 
-    await t.step("clock and randomness repeat", async () => {
+    await t.step("without a date, clock and randomness repeat", async () => {
       const draw = () =>
         resultOf("datetime, random, uuid", "f'{datetime.date.today()} {random.random()} {uuid.uuid4()}'");
       const first = await draw();
       assert.match(first, /^2000-01-01 0\./);
       assert.equal(await draw(), first);
+    });
+
+    await t.step("with a date, only secure random bytes differ", async () => {
+      // A script that reads the date while it loads runs in one instance, and any other in two.
+      for (const early of ["", "; datetime.date.today()"]) {
+        const draw = async () =>
+          (await resultOf(
+            `datetime, random, secrets, tempfile${early}`,
+            "f'{datetime.date.today()},{random.random()},{tempfile.mktemp()} {secrets.token_hex()}'",
+            Date.UTC(2031, 4, 6),
+          )).split(" ");
+        const first = await draw();
+        const second = await draw();
+        assert.match(first[0], /^2031-05-06,0\./);
+        assert.equal(first[0], second[0]);
+        assert.notEqual(first[1], second[1]);
+      }
     });
 
     await t.step("modules beside the script and rare ones of the library can be imported", async () => {

@@ -25,6 +25,8 @@ export interface Input {
   readonly besideBytes?: number;
   /** Of a computed file: what its translators noted. */
   readonly notes?: readonly string[];
+  /** Of a computed file: it depends on the date or on secure random bytes. */
+  readonly isUnrepeatable?: boolean | undefined;
   readonly origin?: Origin;
   /** Of a stored file: see `stampOf`. */
   readonly stamp?: string;
@@ -131,13 +133,14 @@ export const UNWANTED = new NineError("EINTR", "The run was cancelled: nothing r
 export function resultInput(
   result: Result,
   path: string,
-  { mtimeSec, readers }: Pick<Input, "mtimeSec" | "readers">,
+  { mtimeSec, readers, isUnrepeatable }: Pick<Input, "mtimeSec" | "readers" | "isUnrepeatable">,
   notes?: readonly string[],
 ): Input {
   result.hold();
   return {
     notes,
     readers,
+    isUnrepeatable,
     path,
     hash: result.about.hash,
     size: result.size,

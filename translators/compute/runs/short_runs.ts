@@ -62,7 +62,7 @@ async function sendAll(runner: Runner, kind: Kind): Promise<void> {
 
 async function measured(kind: Kind, running: Promise<RunResult>): Promise<RunResult> {
   const result = await running;
-  const isPlain = !result.failure && result.stderr.length === 0;
+  const isPlain = !result.failure && result.stderr.length === 0 && !result.asked;
   kind.isShort = isPlain && [result, ...result.more ?? []].some(({ wallUs }) => wallUs < SHORT_US);
   return result;
 }

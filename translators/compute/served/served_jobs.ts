@@ -41,6 +41,11 @@ export class ServedJobs {
         evaluation = (await output.evaluate({ user, signal: closed.signal }))!;
         if (closed.signal.aborted) evaluation.release();
         result = await evaluation.result();
+        // The asker would cache it, and its build has a date of its own.
+        if (evaluation.isUnrepeatable) {
+          result = undefined;
+          return { kind: "declined", reason: "The result depends on the date or on secure random bytes" };
+        }
         const isCached = evaluation.stages.every(({ from }) => from === "cache");
         return { kind: "result", about: summaryOf(evaluation, result), isCached };
       } catch (thrown) {

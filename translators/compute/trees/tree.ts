@@ -169,7 +169,10 @@ export class OutputTree {
         throw new NineError(errnoOf(thrown), `The translator ${stage.name}: ${reasonOf(thrown)}`);
       });
       const rest = stages.slice(index + 1);
-      const state = { version: versionOf(result.key), mtimeSec: Math.max(mtimeSec, evaluations[0].mtimeSec) };
+      const state = {
+        version: versionOf(result.about.asked ? result.about.hash : result.key),
+        mtimeSec: Math.max(mtimeSec, evaluations[0].mtimeSec),
+      };
       return opened = {
         listing,
         ...state,

@@ -3,7 +3,7 @@ import type { Outcome, RunOrder } from "../protocol/messages.ts";
 /** The extra runs of an order end by this time, so that other callers get their turn. */
 const TURN_MS = 100;
 
-/** Runs an order, and then its extra runs until one fails, has notes, or is too long. The node sends the rest again. */
+/** Runs an order, and then its extra runs until one fails, has notes, asks for the date, or is too long. The node sends the rest again. */
 export function withExtraRuns(order: RunOrder, run: (order: RunOrder) => Outcome): Outcome {
   const endMs = performance.now() + TURN_MS;
   const outcome = run(order);
@@ -19,14 +19,14 @@ export function withExtraRuns(order: RunOrder, run: (order: RunOrder) => Outcome
       wallMs: Math.min(leftMs, order.limits.wallMs),
       outputBytes: Math.min(roomBytes, order.limits.outputBytes),
     };
-    const { failure, bytes, stderr, fuel, wallUs, memoryBytes } = run({
+    const { failure, bytes, stderr, asked, fuel, wallUs, memoryBytes } = run({
       ...order,
       stdin,
       seed,
       env: [...env, ...script],
       limits,
     });
-    if (failure || !bytes || stderr.length > 0) break;
+    if (failure || !bytes || stderr.length > 0 || asked) break;
     roomBytes -= bytes.length;
     outcome.more.push({ bytes, fuel, wallUs, memoryBytes });
   }

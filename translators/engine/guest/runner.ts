@@ -27,8 +27,8 @@ import { type GuestInputs, mountFurtherInputs } from "./files/further_inputs.ts"
 import { PackedTrees } from "./files/packed_trees.ts";
 import { ScriptFiles } from "./files/script_files.ts";
 import { temporaryFolder } from "./files/temporary_folder.ts";
-import { type ScriptEnd, ScriptRuns, withScriptText } from "./images/script_runs.ts";
-import { clockFor } from "./noted_clock.ts";
+import { forOneInstance, type ScriptEnd, ScriptRuns } from "./images/script_runs.ts";
+import { ChangingInputs } from "./changing_inputs.ts";
 import { RunNotes } from "./run_notes.ts";
 
 /** Longest single wait, ms: the deadline and the order to stop are looked at in between in any case. */
@@ -116,6 +116,7 @@ export class Runner {
     );
     this.#output = output;
     const notes = new RunNotes(limits.stderrBytes);
+    const changing = new ChangingInputs(order);
     const outcome: Outcome = {
       exitCode: 0,
       stderr: NOTHING,
@@ -127,7 +128,7 @@ export class Runner {
       this.checkpoint();
       const { linked, loaded } = this.#modules.link(order.module);
       if (loaded !== undefined) outcome.loaded = loaded;
-      this.#recordEnd(this.#runGuest(order, linked, output, notes, outcome), outcome);
+      this.#recordEnd(this.#runGuest(order, linked, output, notes, changing, outcome), outcome);
     } catch (thrown) {
       outcome.failure = failureOf(thrown);
     } finally {
@@ -143,6 +144,7 @@ export class Runner {
         detail: `The output could not be written: ${reasonOf(thrown)}`,
       };
     }
+    outcome.asked = changing.asked;
     outcome.stderr = notes.stderr.take();
     outcome.wallUs = Math.round((performance.now() - startedAt) * 1000);
     return outcome;
@@ -161,25 +163,31 @@ export class Runner {
     return new RunStop("deadline", `The run timed out: its time limit is ${limitMs} ms`);
   }
 
-  #runGuest(order: RunOrder, guest: Guest, output: Output, notes: RunNotes, outcome: Outcome): ScriptEnd {
-    const clock = clockFor(order, notes);
+  #runGuest(
+    order: RunOrder,
+    guest: Guest,
+    output: Output,
+    notes: RunNotes,
+    changing: ChangingInputs,
+    outcome: Outcome,
+  ): ScriptEnd {
     const inputs = mountFurtherInputs(
       order.env,
       order.stdin ?? ((offset, count) => this.#awaitInput({ op: "stdin", offset, count })),
       order.limits.memoryBytes,
     );
-    let options = this.#wasiOptions(order, inputs, clock, output, notes.stderr);
+    let options = this.#wasiOptions(order, inputs, changing.clock, output, notes.stderr);
     if (guest instanceof LinkedComponent) options = this.#withComponentFiles(order, options, notes);
     const initial = this.#modules.initialMemoryOf(order.module);
     if (!initial) {
       const task = order.isLoadOnly ? "instantiate" : "start";
-      const end = this.#enterStore(order, guest, withScriptText(options, order), task, outcome);
+      const end = this.#enterStore(order, guest, forOneInstance({ order, options, changing }), task, outcome);
       return order.script || order.packed ? { ...end, whyNoImage: "its manifest sets limits.fuel" } : end;
     }
     return this.#scriptRuns.run({
       order,
       options,
-      clock,
+      changing,
       notes,
       initial,
       further: inputs.further,

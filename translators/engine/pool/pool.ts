@@ -248,6 +248,7 @@ export class Pool {
         env: request.env ?? [],
         limits: request.limits,
         seed: request.seed,
+        date: request.date,
         ...(request.lateSeed && { hasLateSeed: true }),
         ...(request.packed && { packed: { hash: request.packed.hash, size: request.packed.bytes.length } }),
         ...(isInline(request) && { stdin: request.stdin.bytes }),

@@ -68,6 +68,7 @@ const outcome = z.object({
   wallUs: count,
   memoryBytes: count,
   whyNoImage: text.optional(),
+  asked: z.enum(["the date", "secure random bytes"]).optional(),
 });
 
 const report = z.discriminatedUnion("kind", [

@@ -1,5 +1,5 @@
 /** The messages between the main isolate and its Workers. */
-import type { FailureReason, Limits, RunRequest } from "../run.ts";
+import type { Asked, FailureReason, Limits, RunRequest } from "../run.ts";
 import type { FileOp, NodeCard } from "./remote_files.ts";
 import type { Settings } from "../../wasmtime/mod.ts";
 
@@ -28,6 +28,7 @@ export interface RunOrder {
   seed: Uint8Array;
   /** The real seed has to be asked for. */
   hasLateSeed?: boolean;
+  date?: RunRequest["date"];
   /** The module's own files, which are asked for in pieces unless an earlier run has them. */
   packed?: { hash: string; size: number };
   /** Absent: asked for in pieces. */
@@ -82,6 +83,7 @@ export interface Outcome {
   memoryBytes: number;
   /** See `RunResult`. */
   whyNoImage?: string;
+  asked?: Asked | undefined;
   /** The module was loaded for this run, and is for the main isolate to keep and share. */
   loaded?: bigint;
 }

@@ -38,11 +38,10 @@
   input: "name,age\nAda,36\n"
   fails: true
   message: the input has "name", "age"
-- name: there is no clock
-  with: { query: "select date('now') is null as unknown" }
+- name: there is a clock
+  with: { query: "select date('now') >= '1970' as known" }
   input: "a\n"
-  output: "unknown\n1\n"
-  message: no clock
+  output: "known\n1\n"
 - name: there are no files
   with: { query: "attach 'other.db' as other" }
   input: "a\n"

@@ -61,7 +61,7 @@ Deno.test("poll_oneoff sleeps until the first clock, and tells of all that are d
 });
 
 Deno.test("poll_oneoff with an absolute time sleeps for what is left, and not at all when it is over", () => {
-  const clock = new RunClock({ realtimeNs: 1000n, stepNs: 10n });
+  const clock = new RunClock({ dateNs: (sleptNs) => 1000n + sleptNs, stepNs: 10n });
   using guest = new Guest({ clock });
   poll(guest, { tag: CLOCK, clock: 0, timeout: 1500n, flags: 1 });
   assert.deepEqual(guest.slept, [500n]);

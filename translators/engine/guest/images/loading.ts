@@ -14,7 +14,7 @@ export function isShared([name]: RunOrder["env"][number]): boolean {
 }
 
 /**
- * The sandbox in which a script loads. It has the script's own files, the further inputs, the clock and standard error. It has
+ * The sandbox in which a script loads. It has the script's own files, the further inputs, a simulated clock and standard error. It has
  * nothing that belongs to one run, so none of that can enter an image, whatever the guest does. Reaching for it ends the loading.
  */
 export class Loading {
@@ -24,7 +24,7 @@ export class Loading {
   /** The first thing of its run that the script has reached for, such as "uses random numbers". */
   dependence: string | undefined;
 
-  constructor(ofRun: ComponentOptions, further: TreeNode | undefined) {
+  constructor(ofRun: ComponentOptions, further: TreeNode | undefined, hasRealDate: boolean) {
     const closed = new Map<FileServer, ClosedFolder>();
     const standIn = (preopen: Preopen): Preopen => {
       const { server, root, guestPath, writable } = preopen;
@@ -35,6 +35,7 @@ export class Loading {
       const folder = closed.getOrInsert(server, new ClosedFolder(() => this.stop(`uses ${what}`)));
       return { ...folder.preopenAt(guestPath), writable };
     };
+    const { clock } = ofRun;
     this.options = {
       ...ofRun,
       args: ofRun.args.slice(0, 1),
@@ -42,6 +43,11 @@ export class Loading {
       stdin: { read: () => this.stop("reads its input") },
       stdout: { write: () => this.stop("writes output") },
       random: { fill: () => this.stop("uses random numbers") },
+      clock: {
+        realtimeNs: () => hasRealDate ? this.stop("reads the date") : clock.realtimeNs(),
+        monotonicNs: () => clock.monotonicNs(),
+        resolutionNs: clock.resolutionNs,
+      },
       preopens: ofRun.preopens.map(standIn),
     };
   }

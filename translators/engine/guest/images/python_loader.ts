@@ -1,11 +1,10 @@
 /** The host's side of python_loader.py. They talk by the import that reads packed files, since every interpreter has it. */
 import { PROGRAM_ROOT } from "../../../../os/mod.ts";
 import type { ComponentOptions } from "../../../wasi/preview2/mod.ts";
+import { PYTHON_SEED_BYTES } from "../changing_inputs.ts";
 import { isShared, type Loading } from "./loading.ts";
 
 const LOADER = "/lux9/loader.py";
-/** Python seeds the module random with 624 words. */
-const SEED_BYTES = 2496;
 const ENCODER = new TextEncoder();
 
 let source: Uint8Array | undefined;
@@ -54,7 +53,7 @@ export function withPythonRun(options: ComponentOptions): ComponentOptions {
         return ENCODER.encode(JSON.stringify([options.args, variables]));
       }
       if (path !== "/lux9/seed") return options.packedFile!(path, open);
-      const seed = new Uint8Array(SEED_BYTES);
+      const seed = new Uint8Array(PYTHON_SEED_BYTES);
       options.random.fill(seed);
       return seed;
     },

@@ -1,9 +1,9 @@
 import { hash } from "node:crypto";
 import { bytesText } from "../../../../lib/text/bytes_text.ts";
-import type { RunClock } from "../../../wasi/mod.ts";
 import type { ComponentOptions } from "../../../wasi/preview2/mod.ts";
 import { type GuestEnd, type GuestTask, MappedMemory, type MemoryImage } from "../../../wasmtime/mod.ts";
 import type { RunOrder } from "../../protocol/messages.ts";
+import type { ChangingInputs } from "../changing_inputs.ts";
 import type { FurtherInputs } from "../files/further_inputs.ts";
 import { contentsOf, nodeAt } from "../files/read_only_tree.ts";
 import type { RunNotes } from "../run_notes.ts";
@@ -17,8 +17,9 @@ const SIZE_RULE = `an image may have ${bytesText(IMAGES_BYTES_MAX)}`;
 /** One run of a mapped interpreter. */
 export interface ScriptRun {
   readonly order: RunOrder;
+  /** Their random bytes are the simulated ones. */
   readonly options: ComponentOptions;
-  readonly clock: RunClock;
+  readonly changing: ChangingInputs;
   readonly notes: RunNotes;
   readonly further: FurtherInputs | undefined;
   /** The interpreter's memory before it has seen a script. */
@@ -67,7 +68,7 @@ export class ScriptRuns {
   #load(run: ScriptRun, key: string, hashOf: (path: string) => string, known: Load | undefined): ScriptEnd {
     const { order, options } = run;
     const atStart = save(run);
-    const loading = new Loading(options, run.further?.root);
+    const loading = new Loading(options, run.further?.root, order.date !== undefined);
     using memory = new MappedMemory(run.initial);
     const end = order.script
       ? run.enter(memory, loading.options, { load: order.script.text })
@@ -93,24 +94,32 @@ export class ScriptRuns {
   }
 }
 
-function translate({ order, options, enter }: ScriptRun, memory: MappedMemory): GuestEnd {
-  return enter(memory, order.script ? options : withPythonRun(options), "start");
+function translate({ order, options, changing, enter }: ScriptRun, memory: MappedMemory): GuestEnd {
+  const own = order.script
+    ? { ...options, random: changing.random(options.random) }
+    : { ...withPythonRun(options), random: changing.secure(options.random) };
+  return enter(memory, own, "start");
 }
 
-function inOneInstance({ order, options, initial, enter }: ScriptRun, whyNoImage?: string): ScriptEnd {
-  using memory = new MappedMemory(initial);
-  const task = order.isLoadOnly ? "instantiate" : "start";
-  return { ...enter(memory, withScriptText(options, order), task), whyNoImage };
+function inOneInstance(run: ScriptRun, whyNoImage?: string): ScriptEnd {
+  using memory = new MappedMemory(run.initial);
+  const task = run.order.isLoadOnly ? "instantiate" : "start";
+  return { ...run.enter(memory, forOneInstance(run), task), whyNoImage };
 }
 
-/** For a run in which the module js loads its script by itself. */
-export function withScriptText(options: ComponentOptions, { script }: RunOrder): ComponentOptions {
-  return script ? { ...options, env: [...options.env, ["LUX9_SCRIPT", script.text]] } : options;
+/** The options for a run without an image. The module js then loads its script by itself. */
+export function forOneInstance(
+  { order: { script }, options, changing }: Pick<ScriptRun, "order" | "options" | "changing">,
+): ComponentOptions {
+  const env = script ? [...options.env, ["LUX9_SCRIPT", script.text] as const] : options.env;
+  return { ...options, env, random: changing.random(options.random) };
 }
 
-function keyOf({ order: { module, script, packed, args, limits }, options, further }: ScriptRun): string {
+function keyOf(
+  { order: { module, script, packed, args, limits, date }, options, further }: ScriptRun,
+): string {
   const parts = [
-    [module.key, (script ?? packed)!.hash, args[0]],
+    [module.key, (script ?? packed)!.hash, args[0], date === undefined],
     // A loading that reaches a limit may end differently under another.
     [limits.memoryBytes, limits.tableElements, limits.stderrBytes],
     options.env.filter(isShared),
@@ -134,11 +143,11 @@ function imageOf(run: ScriptRun, memory: MappedMemory): ScriptImage | undefined 
 }
 
 /** The host's part of an image. */
-function save({ clock, notes }: ScriptRun): Omit<ScriptImage, "memory"> {
+function save({ changing: { clock }, notes }: ScriptRun): Omit<ScriptImage, "memory"> {
   return { times: clock.times, notes: notes.save() };
 }
 
-function restore({ clock, notes }: ScriptRun, saved: Omit<ScriptImage, "memory">): void {
+function restore({ changing: { clock }, notes }: ScriptRun, saved: Omit<ScriptImage, "memory">): void {
   clock.times = saved.times;
   notes.restore(saved.notes);
 }

@@ -206,11 +206,13 @@ extern "C" fn sleep(_: *mut sqlite3_vfs, microseconds: c_int) -> c_int {
     microseconds
 }
 
-/// The sandbox's clock stands at a fixed date, and NULL is better than a wrong day.
-extern "C" fn now(_: *mut sqlite3_vfs, _: *mut f64) -> c_int {
-    static NOTED: std::sync::Once = std::sync::Once::new();
-    NOTED.call_once(|| eprintln!("A translator has no clock, so 'now' is NULL: write the date itself"));
-    SQLITE_ERROR
+/// SQLite asks only for a query that uses 'now', so the results of all others stay in the cache.
+extern "C" fn now(_: *mut sqlite3_vfs, julian_day: *mut f64) -> c_int {
+    const JULIAN_DAY_OF_1970: f64 = 2_440_587.5;
+    let Ok(elapsed) = std::time::UNIX_EPOCH.elapsed() else { return SQLITE_ERROR };
+    // SQLite rounds down to a millisecond, so a day's first one could otherwise fall on the day before.
+    unsafe { *julian_day = JULIAN_DAY_OF_1970 + (elapsed.as_millis() as f64 + 0.5) / 86_400_000.0 };
+    SQLITE_OK
 }
 
 extern "C" fn read(handle: *mut sqlite3_file, buffer: *mut c_void, len: c_int, offset: i64) -> c_int {

@@ -29,6 +29,7 @@ export function defineGlobals(): void {
   defineLastMatch();
 }
 
+/** Larger than a request for secure bytes: see web/crypto.ts. */
 const words = new Uint32Array(256);
 let wordsLeft = 0;
 

@@ -13,6 +13,7 @@ import inspect
 import json
 import marshal
 import os
+import random
 import sys
 import tempfile
 import traceback
@@ -163,6 +164,8 @@ def fail(message):
 lux9_libc.install()
 lux9_library.load()
 tempfile.tempdir = "/tmp"
+# Its own generator would ask for secure bytes, which costs a result its cache.
+tempfile._RandomNameSequence.rng = random
 # A collection would write to every object of the snapshot, and so copy its pages in each run.
 gc.collect()
 # Fills the gaps in the heap. Otherwise a run's new objects would land all over the snapshot, with the same effect.

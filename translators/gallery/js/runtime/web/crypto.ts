@@ -3,6 +3,9 @@ import { host } from "../host.ts";
 import { missingMethods } from "../missing.ts";
 import { library } from "./library.ts";
 
+/** The engine answers a request of at most this size with secure bytes, and a larger one with simulated bytes. */
+const SECURE_BYTES_MAX = 256;
+
 const WITH_KEYS =
   "encrypt decrypt sign verify generateKey deriveKey deriveBits importKey exportKey wrapKey unwrapKey";
 
@@ -29,7 +32,10 @@ function digest(
 }
 
 function getRandomValues<T extends ArrayBufferView>(into: T): T {
-  host.random(bytesOf(into));
+  const bytes = bytesOf(into);
+  for (let at = 0; at < bytes.length; at += SECURE_BYTES_MAX) {
+    host.random(bytes.subarray(at, at + SECURE_BYTES_MAX));
+  }
   return into;
 }
 

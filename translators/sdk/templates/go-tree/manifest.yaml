@@ -1,0 +1,10 @@
+# What lux9 knows about this translator. lux9 translator inspect __NAME__ shows it.
+name: __NAME__
+version: 1.0.0
+description: Shows an INI file as a folder, with a directory for each section and a file for each key
+input: ["text/*"]
+tree: true
+# Go always reads the clock. With fixed, it shows the year 2000, and results are cached. Write real if they depend on the date.
+clock: fixed
+limits: { memory: 64MiB, time: 10s }
+capabilities: []
