@@ -90,6 +90,8 @@ export interface RequestContext {
    * knowledge writes as with O_APPEND.
    */
   readonly appends?: boolean;
+  /** In `open`: no program has asked for the file yet, so reading it must leave its access time alone, or else the open must fail. */
+  readonly isUnasked?: boolean;
 }
 
 /** The result of stat(2). Always a fresh object, which the caller may modify. */

@@ -37,6 +37,7 @@ export class Request<S extends RequestSession = RequestSession> implements Forwa
   needsSameFile = false;
   needsCurrentLength = false;
   appends = false;
+  isUnasked = false;
   forwarding: Forwarding | undefined;
   /** Set for a read of a stream or generated file that the server did not answer at once. */
   consuming: LateRead & { readonly fid: RequestFid } | undefined;

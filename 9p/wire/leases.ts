@@ -32,6 +32,8 @@ export const Step = {
   OPEN: 1,
   /** Lists the open directory `fid` from `cookie` on, with attributes. */
   LIST: 2,
+  /** Answers as an OPEN for reading does, but for no program and without a fid. It brings all of the contents, or none. */
+  PEEK: 4,
 } as const;
 
 /** `found` of Rlook. A reply without a `file` means ENOENT. */
@@ -46,6 +48,10 @@ export const Found = {
   NO_RECIPE: 8,
   /** The server knows Tif. An older one would refuse it, and still make the change behind it. */
   TAKES_CONDITIONS: 16,
+  /** The server knows PEEK, and the peer has no limit that it would use up. */
+  TAKES_PEEKS: 32,
+  /** No mount in the listed directory has a name that the listing leaves out. */
+  HIDES_NO_MOUNT: 64,
 } as const;
 
 /** `mode` of Tnews. Each mode first waits for the request `oldtag`, if that is under way. */

@@ -24,6 +24,7 @@ export const OPEN = {
   NONBLOCK: 0o4000,
   DSYNC: 0o10000,
   ...BY_ARCHITECTURE[Deno.build.arch].open,
+  NOATIME: 0o1000000,
   CLOEXEC: 0o2000000,
   SYNC: 0o4010000,
   PATH: 0o10000000,

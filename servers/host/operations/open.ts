@@ -53,15 +53,20 @@ function openDirectory(tree: HostTree, dentry: Dentry, flags: number, call: Requ
     throw new NineError("EISDIR", `${tree.pathOf(dentry)} is a directory; it can only be opened for reading`);
   }
   // Not as "." in the directory: that asks for the right to search it, where reading is enough.
-  const fd = tree.reopen(tree.descriptors.of(dentry), OPEN.DIRECTORY);
+  const fd = tree.reopen(tree.descriptors.of(dentry), OPEN.DIRECTORY | unaskedFlag(call));
   if (fd < 0) throw failure(openErrno(), `Open the directory ${tree.pathOf(dentry)}`);
   return keep(tree, new Handle(lowered(tree, fd, call), flags, "directory", false));
+}
+
+/** open(2) refuses O_NOATIME with EPERM unless the process owns the file or is root. */
+function unaskedFlag({ isUnasked }: RequestContext): number {
+  return isUnasked ? OPEN.NOATIME : 0;
 }
 
 /** One attempt to open; undefined if it is worth another one later. */
 function attempt(tree: HostTree, dentry: Dentry, flags: number, call: RequestContext): Handle | undefined {
   const { inode } = dentry;
-  const wanted = systemFlags(flags, inode.flags);
+  const wanted = systemFlags(flags, inode.flags) | unaskedFlag(call);
   // With a descriptor at hand, opening it anew takes 1.0 µs, by name and with the check 1.2; getting one first, 1.8.
   const ready = dentry.removed ? tree.descriptors.of(dentry) : tree.descriptors.ready(dentry);
   const found = ready >= 0

@@ -15,9 +15,11 @@ import type { Dentry } from "../dentry.ts";
 import type { Handle } from "../handle.ts";
 import type { OpenFiles } from "../open_files.ts";
 import { EarlyOpen, EarlyOpens } from "./early_opens.ts";
+import type { Leases } from "./leases.ts";
 import { isDirectory, type Lookups } from "./lookups.ts";
 import { missedBy } from "./missed_changes.ts";
 import { allowsStale, StaleSessions } from "./stale_sessions.ts";
+import { TreeAhead } from "./tree_ahead.ts";
 import { type Destruction, UnseenChanges } from "./unseen_changes.ts";
 
 export type CachedServer = MountedServer<Dentry, Handle | EarlyOpen>;
@@ -39,6 +41,34 @@ export function withStaleAnswers(
   });
   const sessions = new StaleSessions(lookups.clock);
   files.link.isKept = () => sessions.hasAny();
+  const aheads = new WeakMap<Leases, TreeAhead>();
+
+  /** Tells the read-ahead of a request in a directory. If the answer is on its way already, `act` waits for it. */
+  function behindAhead<T>(
+    dir: Dentry | undefined,
+    call: RequestContext,
+    tell: (ahead: TreeAhead, path: string[]) => Promise<void> | void,
+    act: () => MaybePromise<T>,
+  ): MaybePromise<T> {
+    // The peeks have the rights of this node, which only its unconfined owner has in full.
+    const isWanted = allowsStale(call) && call.user.standing === "owner" && !call.user.scopes;
+    const leases = isWanted ? lookups.leasesOf() : undefined;
+    const path = leases?.takesPeeks ? dir?.path() : undefined;
+    if (!leases || !path?.length) return act();
+    const ahead = aheads.getOrInsertComputed(
+      leases,
+      () => new TreeAhead(leases, files.link.current!.root.fid),
+    );
+    const coming = tell(ahead, path);
+    return coming ? orAborted(coming, call.signal).then(act) : act();
+  }
+
+  function openKept(dentry: Dentry, flags: number, call: RequestContext): MaybePromise<Handle | EarlyOpen> {
+    return opens.open(dentry, flags, call) ?? then(server.open!(dentry, flags, call), (handle) => {
+      if (canRead(flags) && !isDirectory(dentry)) noteSeen(dentry.parent, dentry.name, "read", call);
+      return handle;
+    });
+  }
 
   /** The mount has read the current file, or has made it. An open that is still being checked must not undo that. */
   function noteSeen(dir: Dentry | undefined, name: string, how: "read" | "made", call: RequestContext): void {
@@ -145,7 +175,12 @@ export function withStaleAnswers(
     walk(dir, name, call) {
       if (!allowsStale(call)) return server.walk(dir, name, call);
       sessions.note(call);
-      return then(server.walk(dir, name, call), (found) => (lookups.noteFound(dir, name), found));
+      return behindAhead(
+        dir,
+        call,
+        (ahead, path) => ahead.walks(path, name, lookups.knows(dir, name, call)),
+        () => then(server.walk(dir, name, call), (found) => (lookups.noteFound(dir, name), found)),
+      );
     },
     getattr(dentry, handle, call) {
       if (!allowsStale(call)) return getattr(dentry, handle, call);
@@ -157,22 +192,31 @@ export function withStaleAnswers(
       });
     },
     open(dentry, flags, call) {
-      const open = () => server.open!(dentry, flags, call);
       if (flags & O.TRUNC) {
         opens.noteChange(dentry);
-        return destroying(dentry, "overwrite", call, open);
+        return destroying(dentry, "overwrite", call, () => server.open!(dentry, flags, call));
       }
-      return opens.open(dentry, flags, call) ?? then(open(), (handle) => {
-        if (canRead(flags) && !isDirectory(dentry)) noteSeen(dentry.parent, dentry.name, "read", call);
-        return handle;
-      });
+      const open = () => openKept(dentry, flags, call);
+      if (canWrite(flags)) return open();
+      if (!isDirectory(dentry)) {
+        return behindAhead(dentry.parent, call, (ahead, path) => ahead.opensFile(path, dentry.name), open);
+      }
+      return then(
+        behindAhead(dentry, call, (ahead, path) => ahead.opensFolder(path), open),
+        (handle) => behindAhead(dentry, call, (ahead, path) => ahead.openedFolder(path), () => handle),
+      );
     },
     read: (dentry, handle, offset, into, call) =>
       handle instanceof EarlyOpen
         ? readEarly(handle, offset, into.length, call)
         : server.read!(dentry, handle, offset, into, call),
     list(dir, handle, cookie, max, withAttr, call) {
-      if (!(handle instanceof EarlyOpen)) return server.list!(dir, handle, cookie, max, withAttr, call);
+      if (!(handle instanceof EarlyOpen)) {
+        return then(
+          server.list!(dir, handle, cookie, max, withAttr, call),
+          (entries) => behindAhead(dir, call, (ahead, path) => ahead.listed(path, entries), () => entries),
+        );
+      }
       return opens.list(handle, cookie, max, withAttr, call) ??
         withReal(handle, call, (real) => {
           real.listedIn ??= real.life;

@@ -36,7 +36,7 @@ export class EarlyOpen {
 }
 
 /**
- * Answers a repeated open for reading at once, for a mount with `--allow-stale`. The open is still sent, so that the other node
+ * Answers an open for reading from kept answers, for a mount with `--allow-stale`. The open is still sent, so that the other node
  * checks and audits it. Its handle takes over as soon as the lease ends or cannot be trusted.
  */
 export class EarlyOpens {

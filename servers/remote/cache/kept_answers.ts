@@ -8,6 +8,8 @@ export interface Answers {
   bytes?: Uint8Array;
   /** All entries of a directory, which came with an open. */
   entries?: readonly Entry[];
+  /** The folded names of `entries`, if the other node has said that no mount is left out of them. */
+  folded?: ReadonlySet<string>;
   /** Names that a directory lacks, together with their recipes. */
   missing?: Set<string>;
 }
@@ -52,6 +54,7 @@ export class KeptAnswers {
         mode,
         cookie,
       }));
+      if (found & Found.HIDES_NO_MOUNT) answers.folded = new Set(entries.map(({ name }) => fold(name)));
       this.#charge(lease, entries.reduce((sum, { name }) => sum + costOf(name), 0));
     }
   }
@@ -95,6 +98,22 @@ export class KeptAnswers {
       this.forget(oldest);
     }
   }
+}
+
+/**
+ * Whether a directory is known to lack the name and its recipe. Of the file systems that get leases, ZFS finds `.zfs` without
+ * listing it, and most can be set to find a name in any case or composition. They differ in their rules beyond ASCII, so only
+ * the other node can say that such a name is missing.
+ */
+export function lacks({ missing, folded }: Answers, name: string): boolean {
+  if (missing?.has(name)) return true;
+  return folded !== undefined && /^[ -~]{1,250}$/.test(name) && fold(name) !== ".ZFS" &&
+    !folded.has(fold(name));
+}
+
+/** A name that any of those file systems could take for one in ASCII gets that one's result: `Straße` gives `STRASSE`. */
+function fold(name: string): string {
+  return name.normalize("NFKD").replace(/\p{Default_Ignorable_Code_Point}/gu, "").toLowerCase().toUpperCase();
 }
 
 /** The outputs of recipes come and go without a change of their directory. */

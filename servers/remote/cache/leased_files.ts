@@ -20,6 +20,11 @@ export class LeasedFiles {
     return known?.dir === dir ? known.file : undefined;
   }
 
+  /** Whichever directory has the path. That is good enough to decide what to fetch, but not for an answer. */
+  at(path: string): Description | undefined {
+    return this.#byPath.get(path)?.file;
+  }
+
   has(lease: number): boolean {
     return this.#pathByLease.has(lease);
   }

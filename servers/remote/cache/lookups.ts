@@ -32,7 +32,7 @@ import type { Requester } from "../requester.ts";
 import type { Remote } from "../remote.ts";
 import { type Clock, isRecent, Leases, TRUST_MS } from "./leases.ts";
 import { CachedWalks } from "./cached_walks.ts";
-import type { Answers } from "./kept_answers.ts";
+import { type Answers, lacks } from "./kept_answers.ts";
 import { RememberedNames } from "./remembered_names.ts";
 import { allowsStale } from "./stale_sessions.ts";
 
@@ -184,7 +184,14 @@ export class Lookups {
 
   /** A name that has a dentry was found since, by a request that asked. */
   #isKeptAsMissing(dir: Dentry, name: string, call: RequestContext): boolean {
-    return this.keptAnswers(dir, call)?.missing?.has(name) === true && !dir.children.has(name);
+    const answers = this.keptAnswers(dir, call);
+    return answers !== undefined && lacks(answers, name) && !dir.children.has(name);
+  }
+
+  /** Whether `walk` would answer without the other node. */
+  knows(dir: Dentry, name: string, call: RequestContext): boolean {
+    return this.cachedChild(dir, name, call) !== undefined || this.#isKeptAsMissing(dir, name, call) ||
+      this.#missingRecipe.get(call)?.name === name;
   }
 
   /** A name that is missing in a moved directory may exist under the path that the client means, so that gives ESTALE. */

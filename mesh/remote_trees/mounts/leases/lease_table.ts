@@ -64,6 +64,11 @@ export class LeaseTable {
     return this.#leases.has(path);
   }
 
+  /** The number of the path's lease. */
+  leaseAt(path: string): number | undefined {
+    return this.#leases.get(path)?.id;
+  }
+
   /** Several paths can show one directory. */
   directoriesWith(qidPath: U64): Directory[] {
     return this.#directoryPaths.get(qidPath).map((path) => this.#directories.get(path)!);

@@ -40,11 +40,11 @@ interface Walked {
 
 export function checkLook({ steps, newfid, wname }: Message<"Tlook">, from: Fid): void {
   const isValid = steps === 0 || steps === Step.OPEN && newfid !== NOFID ||
-    steps === Step.LIST && wname.length === 0;
+    steps === Step.LIST && wname.length === 0 || steps === Step.PEEK && newfid === NOFID;
   if (!isValid) {
     throw new NineError(
       "EINVAL",
-      `A Tlook with steps ${steps}; allowed: none, an open with a newfid, or a listing without names`,
+      `A Tlook with steps ${steps}; allowed: none, an open with a newfid, a listing without names, or a peek without a newfid`,
     );
   }
   if (steps === Step.LIST) from.opened("read");
@@ -65,6 +65,7 @@ export async function walkNames(from: Fid, names: readonly string[], request: Re
       node = await server.walk(node, name, request) as object;
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+      if (request.isUnasked) return { node, missing: names.slice(i) };
       // The reply is no error, but `lux9 why` must still be able to say that the path is not exported.
       engine.report({
         user: request.user,
@@ -126,7 +127,7 @@ export async function answerFound(
     return answer;
   }
   if (isDirectory) {
-    if (!opened || (table.directory(path)?.coverage ?? "none") === "none") return answer;
+    if (!opened || count === 0 || (table.directory(path)?.coverage ?? "none") === "none") return answer;
     return { ...answer, ...await optional(() => list(survey, node, opened.handle, 0, count)) };
   }
   if (!survey.isCandidate(path) || !await mayReadAhead(survey, node, from)) return answer;
@@ -137,6 +138,41 @@ export async function answerFound(
   return answer;
 }
 
+/** The flags that every Rlook has, by which a peer learns what it may send. */
+export function abilitiesFor({ account }: Fid): number {
+  return Found.TAKES_CONDITIONS | (account.readBytesMax === Infinity ? Found.TAKES_PEEKS : 0);
+}
+
+/** The listing or the bytes that an open would bring. No program has asked for them yet, so a refusal is no error. */
+export async function answerPeek(
+  survey: Survey,
+  { count }: Message<"Tlook">,
+  from: Fid,
+  node: object,
+): Promise<Answer> {
+  const file = await survey.describeWithPath(node);
+  const answer: Answer = { ...emptyAnswer(), file: [file] };
+  // Only stored files, directories and links get leases: never a control file, an output, a pipe or a device.
+  if (!survey.isCandidate(survey.pathOf(node)) || !survey.mayReadUnasked(node)) return answer;
+  const { size } = file.attr[0];
+  const isDirectory = file.qid.type === Qt.DIR;
+  const isSmall = file.qid.type === Qt.FILE && size <= Math.min(count, LOOK_BYTES_MAX);
+  if (!isDirectory && !isSmall || !await mayReadAhead(survey, node, from)) return answer;
+  const { server } = survey.table;
+  const contents = await optional(async () => {
+    // Without NONBLOCK, the open would wait for a program on this machine that has a lease of the kernel.
+    const handle = await server.open!(node, O.RDONLY | O.NONBLOCK, survey.call);
+    try {
+      if (isDirectory) return await list(survey, node, handle, 0, count, "whole");
+      const data = size > 0 ? await readStart(survey, { node, handle }, size) : answer.data;
+      return { found: Found.READS_AHEAD, data };
+    } finally {
+      await server.close?.(node, handle, survey.call);
+    }
+  });
+  return { ...answer, ...contents };
+}
+
 /** Reading ahead must not use up a limited peer's allowance, or download contents that are only on other nodes. */
 async function mayReadAhead({ table, host }: Survey, node: object, { account }: Fid): Promise<boolean> {
   return account.readBytesMax === Infinity &&
@@ -145,7 +181,7 @@ async function mayReadAhead({ table, host }: Survey, node: object, { account }: 
 
 async function readStart(
   { table, call }: Survey,
-  { node, handle }: Opened,
+  { node, handle }: Pick<Opened, "node" | "handle">,
   bytes: number,
 ): Promise<Uint8Array> {
   const into = new Uint8Array(bytes);
@@ -159,6 +195,7 @@ async function list(
   handle: unknown,
   cookie: U64,
   count: number,
+  wanted: "page" | "whole" = "page",
 ): Promise<Pick<Answer, "found" | "path" | "entries">> {
   const max = Math.max(1, Math.min(count, LOOK_ENTRIES_MAX));
   const directory = await survey.watch(node);
@@ -177,8 +214,9 @@ async function list(
     entries.push(...page.slice(0, room));
     isEnd = page.length === 0;
   }
+  if (wanted === "whole" && !isEnd) return { found: 0, path: "", entries: [] };
   return {
-    found: Found.LISTED | (isEnd ? Found.END : 0),
+    found: Found.LISTED | (isEnd ? Found.END : 0) | (survey.hasMounts(node) ? 0 : Found.HIDES_NO_MOUNT),
     path: directory.path,
     entries: await survey.describeEntries(directory, entries),
   };

@@ -3,7 +3,6 @@ import {
   closeOpened,
   type Condition,
   type Fid,
-  Found,
   type LeaseServer,
   type News,
   NewsMode,
@@ -16,7 +15,15 @@ import {
 } from "../../../../9p/leases/mod.ts";
 import type { Exports } from "../../exports/mod.ts";
 import { LeaseTable } from "./lease_table.ts";
-import { answerFound, answerMissing, checkLook, openLooked, walkNames } from "./look.ts";
+import {
+  abilitiesFor,
+  answerFound,
+  answerMissing,
+  answerPeek,
+  checkLook,
+  openLooked,
+  walkNames,
+} from "./look.ts";
 import { type LeaseHost, optional, Survey } from "./survey.ts";
 
 /** A rename changes two names. The rest is for requests that run at the same time. */
@@ -47,6 +54,7 @@ export class PeerLeases implements LeaseServer {
     const from = this.session.fid(message.fid, request).asFile();
     request.names = message.wname;
     checkLook(message, from);
+    request.isUnasked = message.steps === Step.PEEK;
     if (message.newfid !== NOFID) this.session.checkFree(message.newfid);
     if (!this.#user) this.#subscribe();
     this.#user = from.user;
@@ -63,8 +71,11 @@ export class PeerLeases implements LeaseServer {
     try {
       if (isFound && message.steps === Step.OPEN) opened = await openLooked(node, message.flags, request);
       await this.#survey(request, async (survey) => {
+        // A file that is fetched ahead is described by its listing, its peek and its open.
+        survey.repeatsLeases = !request.isUnasked && (message.steps !== Step.OPEN || message.count > 0);
+        const answerThere = request.isUnasked ? answerPeek : answerFound;
         const answer = isFound
-          ? await answerFound(survey, message, from, node, opened)
+          ? await answerThere(survey, message, from, node, opened)
           : await answerMissing(survey, walked);
         return (news) => {
           if (isFound && message.newfid !== NOFID) {
@@ -73,7 +84,7 @@ export class PeerLeases implements LeaseServer {
             opened = undefined;
           }
           request.moved(answer.data.length);
-          request.reply("Rlook", { ...answer, found: answer.found | Found.TAKES_CONDITIONS, news });
+          request.reply("Rlook", { ...answer, found: answer.found | abilitiesFor(from), news });
         };
       });
     } finally {

@@ -59,6 +59,8 @@ const GETATTR_ALL = 0x3fff;
  * nothing that it could not ask for. Those operations may wait, so leases are only granted at the end, all at once.
  */
 export class Survey {
+  /** Whether the news also have the leases that the peer holds already. */
+  repeatsLeases = true;
   readonly #server: FileServer<object>;
   readonly #candidates = new Map<string, Candidate>();
   /** Descriptions that the peer has not asked for. */
@@ -85,6 +87,11 @@ export class Survey {
   /** Whether the file that was described at this path can get a lease. */
   isCandidate(path: string): boolean {
     return this.#candidates.has(path);
+  }
+
+  /** Whether a name in the directory may be a mount point. Some of those are in no listing. */
+  hasMounts(dir: object): boolean {
+    return Boolean((dir as Node).point?.children.size);
   }
 
   /** The path as the lease table writes it. */
@@ -151,7 +158,7 @@ export class Survey {
   /** The peer had no lease for a name in this directory, and is likely to ask for the names beside it next. */
   async offerSiblings(parent: Directory): Promise<void> {
     const { table, call } = this;
-    if (parent.coverage === "none" || !this.#mayReadUnasked(parent.node)) return;
+    if (parent.coverage === "none" || !this.mayReadUnasked(parent.node)) return;
     if (performance.now() - table.resetAtMs < QUIET_AFTER_RESET_MS) return;
     // Later misses are mostly files that keep changing, so the listings become ever rarer.
     if (!Number.isInteger(Math.log2(++parent.misses))) return;
@@ -167,7 +174,7 @@ export class Survey {
   }
 
   /** A read that nobody asked for must neither wait for a borrow nor appear in the audit log. */
-  #mayReadUnasked(node: object): boolean {
+  mayReadUnasked(node: object): boolean {
     const { namespace } = this.host;
     return !namespace.events.isBorrowed && !namespace.recordsRead(node as Node, this.call);
   }
@@ -235,8 +242,9 @@ export class Survey {
       const hasChanged = !this.#changes || this.#changes.has(`${attr.qid.path}`) ||
         this.#changes.has(`${parent.qidPath}/${description.name}`);
       if (hasChanged || this.table.directory(parent.path) !== parent) continue;
+      const held = this.table.leaseAt(path);
       description.lease = this.table.grant(path, node, attr, needsRecheck);
-      if (!this.#extras.has(description)) continue;
+      if (!this.#extras.has(description) || !this.repeatsLeases && description.lease === held) continue;
       grants.getOrInsert(parent, { path: parent.path, dir: parent.qidPath, files: [] }).files.push(
         description,
       );
