@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { resolve } from "node:path";
 import { c, F_SETFD, OPEN } from "../../../os/libc/mod.ts";
 import { Errno, errnoOf, exists, NineError, SpecificError } from "../../../os/mod.ts";
+import { looksNamesUp } from "./address.ts";
 import { runBroker } from "./broker/broker.ts";
 import { addCapabilities, capabilitiesFor } from "./capabilities.ts";
 import { checked } from "./descriptors.ts";
@@ -118,7 +119,7 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
     rulesToProbe([...own, ...granted]),
     grants.unconfined || checkRules([...own, ...granted], home),
   ]);
-  // Without UDP, glibc is to ask by TCP. The broker answers for the name servers, and applies the search domains.
+  // glibc needs options of a real UDP socket, so it is to ask by TCP. The broker answers for the name servers, and applies the search domains.
   const resolver = grants.connect?.length && !grants.network
     ? { RES_OPTIONS: "use-vc", LOCALDOMAIN: "." }
     : undefined;
@@ -242,6 +243,7 @@ function addConfinement(steps: Steps, plan: Plan, launch: Launch, free: readonly
     hasDevices: Boolean(grants.devices?.length),
     hasAddresses: hasAddresses(grants),
     hasUdp: grants.network && hasBroker,
+    hasNameSockets: looksNamesUp(grants) && hasBroker,
     hasBroker,
   });
   // With the second flag, a signal cannot make the server repeat a call that the broker has made.

@@ -22,6 +22,8 @@ export interface FilterOptions {
   readonly hasAddresses: boolean;
   /** It may send datagrams. Their addresses are in memory, so they may go anywhere. */
   readonly hasUdp?: boolean;
+  /** The node also answers the calls of `FOR_NAMES`. */
+  readonly hasNameSockets?: boolean;
   /** The node answers the calls of `BROKERED`. Otherwise they are refused. */
   readonly hasBroker: boolean;
 }
@@ -32,6 +34,12 @@ export const BROKERED = [
   "chmod", "fchmod", "fchmodat", "chown", "lchown", "fchown", "fchownat", "utimensat", "truncate",
   "setxattr", "lsetxattr", "fsetxattr", "removexattr", "lremovexattr", "fremovexattr",
   "connect", "bind",
+] as const satisfies readonly SyscallName[];
+
+/** These make a unix socket look like one to a name server: see broker/name_sockets.ts. */
+// deno-fmt-ignore
+export const FOR_NAMES = [
+  "socket", "getsockname", "getpeername", "sendto", "recvfrom", "recvmsg",
 ] as const satisfies readonly SyscallName[];
 
 /** SECCOMP_RET_*. */
@@ -142,11 +150,14 @@ function rules(options: FilterOptions): Partial<Record<SyscallName, Verdict>> {
   const withFolders = hasFolders ? ALLOW : REFUSE;
   const brokered = hasBroker ? returning(ACTION.USER_NOTIF) : REFUSE;
   const tcp = when(2, [0, K.IPPROTO_TCP], ALLOW, REFUSE);
-  const udp = options.hasUdp
-    ? when(1, [SOCK_DGRAM], when(2, [0, K.IPPROTO_UDP], ALLOW, REFUSE), REFUSE, 0xf)
+  const forNames = options.hasNameSockets ? brokered : ALLOW;
+  const udp = options.hasUdp || options.hasNameSockets
+    ? when(1, [SOCK_DGRAM], when(2, [0, K.IPPROTO_UDP], forNames, REFUSE), REFUSE, 0xf)
     : REFUSE;
+  // send(2) and recv(2) are these calls without an address, and need not wait for the node.
+  const withAddress = when(4, [0], ALLOW, forNames);
   // TCP Fast Open connects without connect().
-  const sending = (flags: number) => when(flags, [0], ALLOW, REFUSE, K.MSG_FASTOPEN);
+  const sending = (flags: number, verdict = ALLOW) => when(flags, [0], verdict, REFUSE, K.MSG_FASTOPEN);
   // Before Landlock knew of truncation, opening a file with O_TRUNC, but not for writing, emptied it.
   const truncates = landlockAbi < SINCE.truncate;
   // Landlock does not judge the access mode 3, which opens any file or device for ioctl alone.
@@ -208,7 +219,11 @@ function rules(options: FilterOptions): Partial<Record<SyscallName, Verdict>> {
     // The broker listens when it binds.
     listen: hasAddresses && hasBroker ? returning(ACTION.ERRNO | 0) : REFUSE,
     setsockopt: when(1, [K.SOL_SOCKET, K.IPPROTO_TCP], when(2, [K.TCP_ULP], REFUSE, ALLOW), ofIp),
-    sendto: sending(3),
+    getsockname: forNames,
+    getpeername: forNames,
+    recvfrom: withAddress,
+    recvmsg: forNames,
+    sendto: sending(3, withAddress),
     sendmsg: sending(2),
     sendmmsg: sending(3),
     getxattr: withFolders,

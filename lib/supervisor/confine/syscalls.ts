@@ -20,8 +20,7 @@ export const HARMLESS: readonly string[] = [
   `stat:4:- lstat:6:- newfstatat:262:79 statx:332:291 statfs:137:43 access:21:- faccessat:269:48
   faccessat2:439:439 readlink:89:- readlinkat:267:78 getcwd:79:17 chdir:80:49 umask:95:166`,
   // Sockets that the process has.
-  `accept:43:202 accept4:288:242 recvfrom:45:207 recvmsg:47:212 recvmmsg:299:243 shutdown:48:210
-  getsockname:51:204 getpeername:52:205 getsockopt:55:209`,
+  `accept:43:202 accept4:288:242 recvmmsg:299:243 shutdown:48:210 getsockopt:55:209`,
   // Waiting, and time.
   `poll:7:- ppoll:271:73 select:23:- pselect6:270:72 epoll_create:213:- epoll_create1:291:20
   epoll_ctl:233:21 epoll_wait:232:- epoll_pwait:281:22 epoll_pwait2:441:441 eventfd:284:- eventfd2:290:19
@@ -105,6 +104,10 @@ export const NAMED = {
   bind: [49, 200],
   listen: [50, 201],
   setsockopt: [54, 208],
+  getsockname: [51, 204],
+  getpeername: [52, 205],
+  recvfrom: [45, 207],
+  recvmsg: [47, 212],
   sendto: [44, 206],
   sendmsg: [46, 211],
   sendmmsg: [307, 269],

@@ -43,3 +43,8 @@ export function replyTo(
     answers: wanted.slice(0, ADDRESSES_MAX).map((data) => ({ name: question.name, type, ttl: 0, data })),
   });
 }
+
+/** Tells the resolver to ask again by TCP. */
+export function truncatedReplyTo(question: DnsQuestion): Buffer {
+  return replyTo(question, dns.TRUNCATED_RESPONSE);
+}

@@ -7,6 +7,7 @@ import { skipUnless } from "../../../../tests/support/skip.ts";
 import { duplexPair } from "../../../io/duplex_pair.ts";
 import { startConfined, whyUnconfinable } from "../confined.ts";
 import { place } from "../testing/place.ts";
+import { byStream } from "./dns_channels.ts";
 import { type Resolver, serveNames } from "./name_service.ts";
 
 const PYTHON = "/usr/bin/python3";
@@ -18,9 +19,13 @@ function query(name: string, type: number): Buffer {
 }
 
 /** The reply, or undefined if the connection is closed instead. */
-async function ask(message: Buffer, resolver: Partial<Resolver>): Promise<Buffer | undefined> {
+async function ask(
+  message: Buffer,
+  resolver: Partial<Resolver>,
+  bytesMax = 512,
+): Promise<Buffer | undefined> {
   const [ours, theirs] = duplexPair();
-  const served = serveNames(theirs, resolver as Resolver);
+  const served = serveNames({ ...byStream(theirs), bytesMax }, resolver as Resolver);
   await ours.write(Buffer.from([0, message.length, ...message]));
   const reply = Buffer.alloc(1000);
   const count = await ours.read(reply);
@@ -39,6 +44,13 @@ Deno.test("serveNames: a reply has the addresses of the kind that was asked for"
   );
   const six = (await ask(query("far.test", TYPE.AAAA), { addresses }))!.toString("hex");
   assert.match(six, /^abcd818000010001.*001c000100000000001020010db8000000000000000000000007$/);
+});
+
+Deno.test("serveNames: a reply that is too long tells the resolver to ask by TCP", async () => {
+  const addresses = () => Promise.resolve(Array.from({ length: 30 }, (_, i) => `192.0.2.${i}`));
+  const question = query("far.test", TYPE.A);
+  assert.match((await ask(question, { addresses }))!.toString("hex"), /^abcd838000010000/);
+  assert.match((await ask(question, { addresses }, 1000))!.toString("hex"), /^abcd81800001001e/);
 });
 
 Deno.test("serveNames: a missing host differs from a name server that fails", async () => {
@@ -71,7 +83,7 @@ Deno.test("serveNames: a damaged query ends the connection", async () => {
   }
 });
 
-/** Sends to the port in its first argument in each way that can name an address. It exits with 0 if its lookup then still works. */
+/** Sends to the port in its first argument in each way that can name an address. It exits with 0 if its lookups then still work. */
 const SENDER = `
 import ctypes, socket, struct, sys
 target = ("127.0.0.1", int(sys.argv[1]))
@@ -81,17 +93,29 @@ def sendmmsg(one):
     vector = ctypes.create_string_buffer(struct.pack("PN", ctypes.addressof(data), 1))
     header = struct.pack("PIPNPNiI4x", ctypes.addressof(name), 16, ctypes.addressof(vector), 1, 0, 0, 0, 0)
     ctypes.CDLL(None).sendmmsg(one.fileno(), ctypes.create_string_buffer(header, 64), 1, 0)
-def connected(kind):
+def connected(kind, to=("127.0.0.1", 53)):
     one = socket.socket(socket.AF_INET, kind)
-    one.connect(("127.0.0.1", 53))
+    one.connect(to)
     return one
 for kind in socket.SOCK_DGRAM, socket.SOCK_STREAM:
-    for make in lambda: socket.socket(socket.AF_INET, kind), lambda: connected(kind):
-        for send in lambda one: one.sendto(b"x", target), lambda one: one.sendmsg([b"x"], [], 0, target), sendmmsg:
+    for make in lambda: socket.socket(socket.AF_INET, kind), lambda: connected(kind), lambda: connected(kind, target):
+        for send in lambda one: one.send(b"x"), lambda one: one.sendto(b"x", target), lambda one: one.sendmsg([b"x"], [], 0, target), sendmmsg:
             try: send(make())
             except OSError: pass
+query = struct.pack(">6H", 1, 0x100, 1, 0, 0, 0) + b"\\x09localhost\\0\\0\\1\\0\\1"
+for receive in lambda one: one.recvfrom(999), lambda one: one.recvmsg(999):
+    one = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    assert one.getsockopt(socket.SOL_SOCKET, socket.SO_DOMAIN) == socket.AF_UNIX
+    one.bind(("", 0))
+    one.sendto(query, ("127.0.0.1", 53))
+    reply, *_, sender = receive(one)
+    assert reply.endswith(bytes([127, 0, 0, 1])) and sender == ("127.0.0.1", 53)
+for refused in lambda: one.sendto(query, target), lambda: connected(socket.SOCK_DGRAM, target).send(query), lambda: one.bind(("", 8125)):
+    try: refused(); sys.exit(2)
+    except OSError: pass
 names = connected(socket.SOCK_STREAM)
-names.sendall(b"\\0\\x1b" + struct.pack(">6H", 1, 0x100, 1, 0, 0, 0) + b"\\x09localhost\\0\\0\\1\\0\\1")
+assert (names.getsockname()[0], names.getpeername()) == ("127.0.0.1", ("127.0.0.1", 53))
+names.sendall(b"\\0\\x1b" + query)
 sys.exit(0 if names.recv(999).endswith(bytes([127, 0, 0, 1])) else 1)`;
 
 const ESCAPE = "a server that may look names up reaches no other address by sendto, sendmsg or sendmmsg";

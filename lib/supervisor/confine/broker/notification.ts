@@ -3,15 +3,23 @@ import { c, OPEN, PATH_MAX } from "../../../../os/libc/mod.ts";
 import { NineError } from "../../../../os/mod.ts";
 import { checked } from "../descriptors.ts";
 import { words } from "../launcher.ts";
-import { BROKERED } from "../seccomp.ts";
+import { BROKERED, FOR_NAMES } from "../seccomp.ts";
 import { numberOf } from "../syscalls.ts";
 
 /** SECCOMP_IOCTL_NOTIF_*, of <linux/seccomp.h>. */
 export const NOTIF = { RECV: 0xc0502100, SEND: 0xc0182101, ID_VALID: 0x40082102, ADDFD: 0x40182103 };
 
-const CALLS = new Map<number | undefined, typeof BROKERED[number]>(
-  BROKERED.map((call) => [numberOf(call), call]),
+type Call = typeof BROKERED[number] | typeof FOR_NAMES[number];
+
+const CALLS = new Map<number | undefined, Call>(
+  [...BROKERED, ...FOR_NAMES].map((call) => [numberOf(call), call]),
 );
+
+/**
+ * "continue": the kernel makes the call itself. The server can change its arguments until then, so that is only for calls that it
+ * may make with any arguments.
+ */
+export type Answer = "done" | "continue" | "answered";
 
 /**
  * A system call of a server that waits for the node's answer: see seccomp_unotify(2). The server can change its memory and its
@@ -35,7 +43,7 @@ export class Notification implements Disposable {
     this.#bytes = bytes;
   }
 
-  get call(): typeof BROKERED[number] {
+  get call(): Call {
     return CALLS.get(this.#bytes.readInt32LE(16))!;
   }
 
@@ -54,14 +62,26 @@ export class Notification implements Disposable {
 
   /** A copy of the bytes that an argument points to. */
   bytes(argument: number, length: number): Buffer<ArrayBuffer> {
-    const bytes = this.#read(argument, length);
+    return this.bytesAt(this.long(argument), length);
+  }
+
+  bytesAt(pointer: bigint, length: number): Buffer<ArrayBuffer> {
+    const bytes = this.#read(pointer, length);
     if (bytes.length < length) throw new NineError(EFAULT, "An argument points to no memory");
     return bytes;
   }
 
+  write(pointer: bigint, bytes: Uint8Array): void {
+    const memory = this.own(c.open(cText(`${this.proc}/mem`), O_WRONLY | OPEN.CLOEXEC, 0));
+    this.checkAlive();
+    if (c.pwrite(memory, bytes, bytes.length, pointer) < bytes.length) {
+      throw new NineError(EFAULT, "An argument points to no memory");
+    }
+  }
+
   /** A C string, with a character for each byte. */
   text(argument: number): string {
-    const bytes = this.#read(argument, PATH_MAX);
+    const bytes = this.#read(this.long(argument), PATH_MAX);
     const end = bytes.indexOf(0);
     if (end < 0) throw new NineError(bytes.length < PATH_MAX ? EFAULT : "ENAMETOOLONG", "A name has no end");
     return bytes.toString("latin1", 0, end);
@@ -80,31 +100,54 @@ export class Notification implements Disposable {
   /** Puts a descriptor of the node in the place of the caller's descriptor `there`. */
   replaceDescriptor(there: number, here: number, flags: number): void {
     const SETFD = 1;
-    const addfd = Buffer.concat([this.#id, words(4, SETFD, here, there, flags & OPEN.CLOEXEC)]);
-    checked(c.ioctl(this.#listener, NOTIF.ADDFD, addfd), "Hand a descriptor to a server");
+    this.#addDescriptor(SETFD, here, there, flags);
   }
 
-  /** 0 is success. */
-  answer(errno: number): void {
-    c.ioctl(this.#listener, NOTIF.SEND, Buffer.concat([this.#id, words(8, 0), words(4, -errno >>> 0, 0)]));
+  /** Answers with a new descriptor. It takes one step, so that a signal cannot leave the caller a descriptor that it does not know. */
+  answerWithDescriptor(here: number, flags: number): void {
+    const SEND = 2;
+    this.#addDescriptor(SEND, here, 0, flags);
+  }
+
+  answer(answer: Answer): void {
+    const CONTINUE = 1;
+    if (answer !== "answered") this.#send(0, answer === "continue" ? CONTINUE : 0);
+  }
+
+  refuse(errno: number): void {
+    this.#send(errno, 0);
   }
 
   [Symbol.dispose](): void {
     this.#opened.dispose();
   }
 
+  #addDescriptor(how: number, here: number, there: number, flags: number): void {
+    const addfd = Buffer.concat([this.#id, words(4, how, here, there, flags & OPEN.CLOEXEC)]);
+    checked(c.ioctl(this.#listener, NOTIF.ADDFD, addfd), "Hand a descriptor to a server");
+  }
+
+  #send(errno: number, flags: number): void {
+    c.ioctl(
+      this.#listener,
+      NOTIF.SEND,
+      Buffer.concat([this.#id, words(8, 0), words(4, -errno >>> 0, flags)]),
+    );
+  }
+
   get #id(): Buffer<ArrayBuffer> {
     return this.#bytes.subarray(0, 8);
   }
 
-  #read(argument: number, length: number): Buffer<ArrayBuffer> {
+  #read(pointer: bigint, length: number): Buffer<ArrayBuffer> {
     this.#memory ??= this.own(c.open(cText(`${this.proc}/mem`), OPEN.CLOEXEC, 0));
     const bytes = Buffer.alloc(length);
-    return bytes.subarray(0, Math.max(0, c.pread(this.#memory, bytes, length, this.long(argument))));
+    return bytes.subarray(0, Math.max(0, c.pread(this.#memory, bytes, length, pointer)));
   }
 }
 
 const EFAULT = 14;
+const O_WRONLY = 1;
 
 /** The C string of a text that has a character for each byte. */
 export function cText(text: string): Buffer<ArrayBuffer> {

@@ -1,13 +1,8 @@
-import { isIP } from "node:net";
 import {
-  AF_INET,
   AF_INET6,
-  AF_UNIX,
   c,
-  endpointOf,
   errno,
   failure,
-  isAtEndpoint,
   OPEN,
   peerOf,
   setSocketOption,
@@ -15,27 +10,21 @@ import {
   SOCK_STREAM,
   socketsAt,
 } from "../../../../os/libc/mod.ts";
-import { exists, NineError } from "../../../../os/mod.ts";
-import { DescriptorStream } from "../../../io/descriptor_stream.ts";
-import { parseAddress } from "../address.ts";
+import { NineError } from "../../../../os/mod.ts";
+import { looksNamesUp, parseAddress } from "../address.ts";
 import { checked } from "../descriptors.ts";
 import type { Mandate } from "./broker.ts";
-import { addressesOf, serveNames } from "./name_service.ts";
-import { cText, type Notification } from "./notification.ts";
+import { addressesOf } from "./name_service.ts";
+import { NameSockets } from "./name_sockets.ts";
+import { type Answer, cText, type Notification } from "./notification.ts";
+import { addressOf, DNS_PORT, isAt, isNameServer, nameServers, portOf, type Sockaddr } from "./sockaddr.ts";
 
 const EINPROGRESS = 115;
 const SO_REUSEADDR = [1, 2] as const;
 const SO_REUSEPORT = [1, 15] as const;
 const BACKLOG = 511;
-const DNS_PORT = 53;
 /** For one granted name. */
 const ADDRESSES_MAX = 256;
-/** The lookups that a server may have under way. */
-const NAME_STREAMS_MAX = 64;
-/** glibc asks here if resolv.conf names no server, or was replaced by a file that the server may not read. */
-const DEFAULT_NAME_SERVER = "127.0.0.1";
-
-type Sockaddr = Uint8Array<ArrayBuffer>;
 
 /**
  * Connects and listens for a server. The node makes a new socket and puts it in the place of the server's: borrowing that one
@@ -45,23 +34,36 @@ export class Sockets {
   readonly #connect: { readonly host: string; readonly port: number; known: string[] }[];
   readonly #listen: { readonly host: string; readonly port: number }[];
   readonly #hasNetwork: boolean;
-  #nameStreams = 0;
+  readonly #names: NameSockets | undefined;
 
   constructor({ connect, listen, network }: Mandate) {
     this.#hasNetwork = network;
     this.#connect = connect.map((text) => ({ ...parseAddress(text)!, known: [] }));
     this.#listen = listen.map((text) => parseAddress(text)!);
+    this.#names = looksNamesUp({ connect, network })
+      ? new NameSockets((name) => this.#addressesOf(name))
+      : undefined;
   }
 
   /** Whether the server has connections on which the node answers for a name server. */
   get servesNames(): boolean {
-    return this.#nameStreams > 0;
+    return this.#names?.areOpen === true;
   }
 
-  async connect(asked: Notification): Promise<void> {
-    const address = addressOf(asked);
+  async answer(asked: Notification): Promise<Answer> {
+    const answer = this.#names?.answer(asked);
+    if (answer) return answer;
+    if (asked.call === "connect") await this.#connectTo(asked);
+    else this.#listenAt(asked);
+    return "done";
+  }
+
+  async #connectTo(asked: Notification): Promise<void> {
+    const address = addressOf(asked, 1);
     const isGranted = this.#hasNetwork || await this.#isGranted(address);
-    if (!isGranted && this.#asksForNames(address)) return this.#serveNames(asked, address);
+    if (!isGranted && this.#names && isNameServer(address)) {
+      return this.#names.connectStream(asked, address, flagsOf(asked));
+    }
     if (!isGranted || isOfNode(address)) throw new NineError("EACCES", "Not granted");
     addScopeOfNameServer(address);
     const { socket, flags } = newSocket(asked, address, this.#isUdp(asked));
@@ -71,8 +73,8 @@ export class Sockets {
   }
 
   /** Answers bind(2). The filter turns listen(2) into nothing, since on an unbound socket it would take any port. */
-  listen(asked: Notification): void {
-    const address = addressOf(asked);
+  #listenAt(asked: Notification): void {
+    const address = addressOf(asked, 1);
     const isListed = this.#listen.some(({ host, port }) => isAt(address, host, port));
     if (!isListed && !this.#hasNetwork) throw new NineError("EACCES", "Not granted");
     const isUdp = this.#isUdp(asked);
@@ -91,31 +93,6 @@ export class Sockets {
     const name = new Uint8Array(32);
     c.getxattr(cText(`${asked.proc}/fd/${asked.int(0)}`), cText("system.sockprotoname"), name, name.length);
     return new TextDecoder().decode(name).startsWith("UDP");
-  }
-
-  #asksForNames(address: Sockaddr): boolean {
-    return this.#connect.some(({ host }) => !isIP(host)) &&
-      [...nameServers(), DEFAULT_NAME_SERVER].some((ip) => isAt(address, ip, DNS_PORT));
-  }
-
-  /** Gives the server one end of a pair of stream sockets, which can reach nothing but the other end. */
-  #serveNames(asked: Notification, address: Sockaddr): void {
-    if (this.#nameStreams >= NAME_STREAMS_MAX) throw new NineError("EAGAIN", "Too many lookups at once");
-    const flags = flagsOf(asked);
-    const pair = new Int32Array(2);
-    checked(
-      c.socketpair(AF_UNIX, SOCK_STREAM | OPEN.CLOEXEC | flags & OPEN.NONBLOCK, 0, pair),
-      "Make sockets",
-    );
-    const theirs = asked.own(pair[1]);
-    const listed = nameServers();
-    const hostname = listed.find((ip) => isAt(address, ip, DNS_PORT)) ?? listed[0];
-    this.#nameStreams++;
-    serveNames(new DescriptorStream(pair[0]), {
-      addresses: (name) => this.#addressesOf(name),
-      connect: () => Deno.connect({ hostname, port: DNS_PORT }),
-    }).finally(() => this.#nameStreams--);
-    asked.replaceDescriptor(asked.int(0), theirs, flags);
   }
 
   /** Looks a host up, and notes the addresses of a granted one. */
@@ -140,15 +117,6 @@ export class Sockets {
     }
     return false;
   }
-}
-
-function addressOf(asked: Notification): Sockaddr {
-  const family = asked.bytes(1, 2).readUInt16LE();
-  const length = { [AF_INET]: 16, [AF_INET6]: 28 }[family];
-  if (length === undefined || asked.int(2) < length) throw new NineError("EACCES", "Only IP can be granted");
-  const address = asked.bytes(1, length);
-  address.writeUInt16LE(family);
-  return address;
 }
 
 /** A socket that blocks if the server's does. */
@@ -187,15 +155,6 @@ function isOfNode(address: Sockaddr): boolean {
     );
 }
 
-function portOf(address: Sockaddr): number {
-  return address[2] << 8 | address[3];
-}
-
-function isAt(address: Sockaddr, hostname: string, port: number): boolean {
-  const endpoint = endpointOf({ transport: "tcp", hostname, port });
-  return endpoint !== undefined && isAtEndpoint(address, endpoint);
-}
-
 /**
  * A name server such as fe80::1%wlan0 is reached only with the index of its interface. A server may not ask the kernel for that, so
  * glibc leaves it at 0.
@@ -208,11 +167,4 @@ function addScopeOfNameServer(address: Sockaddr): void {
   }
   const name = nameServers().find((ip) => isAt(address, ip, DNS_PORT))?.split("%")[1];
   if (name) fields.setUint32(SCOPE_ID, c.if_nametoindex(cText(name)), true);
-}
-
-/** By resolv.conf(5), which means this machine if it names none. */
-function nameServers(): string[] {
-  const text = exists("/etc/resolv.conf") ? Deno.readTextFileSync("/etc/resolv.conf") : "";
-  const named = Array.from(text.matchAll(/^nameserver[ \t]+(\S+)/gm), ([, ip]) => ip);
-  return named.length > 0 ? named : [DEFAULT_NAME_SERVER];
 }

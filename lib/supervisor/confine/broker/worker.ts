@@ -1,6 +1,7 @@
 /** The Worker of `runBroker`. It answers calls until none has come for a while. */
 import { c, POLLIN } from "../../../../os/libc/mod.ts";
 import { errnoOf } from "../../../../os/mod.ts";
+import { FOR_NAMES } from "../seccomp.ts";
 import type { Mandate } from "./broker.ts";
 import { changeFile } from "./change_file.ts";
 import { Notification } from "./notification.ts";
@@ -25,12 +26,14 @@ scope.onmessage = async ({ data: mandate }: MessageEvent<Mandate>) => {
     using notification = Notification.receive(mandate.listener);
     if (notification === undefined) continue;
     try {
-      if (notification.call === "connect") await sockets.connect(notification);
-      else if (notification.call === "bind") sockets.listen(notification);
-      else changeFile(notification, mandate.writable);
-      notification.answer(0);
+      const isOfSocket = ["connect", "bind", ...FOR_NAMES].includes(notification.call);
+      if (isOfSocket) notification.answer(await sockets.answer(notification));
+      else {
+        changeFile(notification, mandate.writable);
+        notification.answer("done");
+      }
     } catch (thrown) {
-      notification.answer(errnoOf(thrown));
+      notification.refuse(errnoOf(thrown));
     }
   }
   scope.postMessage("idle");
