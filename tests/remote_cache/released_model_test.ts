@@ -1,9 +1,9 @@
-/** The cache needs nothing new of the other node. Here that node runs the code of a release, in this process. */
+/** The cache needs nothing new of the other node. Here one of the two nodes runs the code of a release, in this process. */
 import { dirname } from "node:path";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { checkChanges } from "./checked_changes.ts";
 import { playSeed } from "./model.ts";
-import { type TODAY, World } from "./world.ts";
+import { TODAY, World } from "./world.ts";
 import { seeds } from "../support/seeds.ts";
 import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 
@@ -18,7 +18,7 @@ const MODULES = [
 ];
 
 interopTest(
-  `the cache keeps its rules with the files of a node of ${PREVIOUS_RELEASE}`,
+  `the cache keeps its rules with a node of ${PREVIOUS_RELEASE} on either side`,
   await releaseMissing(PREVIOUS_RELEASE),
   async () => {
     await using stack = new AsyncDisposableStack();
@@ -29,7 +29,12 @@ interopTest(
     const farCode: typeof TODAY = Object.assign({}, ...modules);
     for (const seed of seeds(2, 100)) await playSeed(seed, { allowsStale: true, farCode });
     // That node would refuse a Tif, and still make the change behind it.
-    await using world = await World.start({ farCode });
-    await checkChanges(world, "/host", 2);
+    {
+      await using world = await World.start({ farCode });
+      await checkChanges(world, "/host", 2);
+    }
+    // The other way round, the release's own model judges its cache.
+    const released = await import(`${root}/tests/remote_cache/model.ts`);
+    for (const seed of seeds(1, 100)) await released.playSeed(seed, { allowsStale: true, farCode: TODAY });
   },
 );
