@@ -63,12 +63,14 @@ export async function orderCertificate(
   const signal = AbortSignal.timeout(ORDER_MS_MAX);
   const init = { signal, client };
   const listed = await withRetries(directory, () => request(directory, init));
-  const { newNonce, newAccount, newOrder } = JSON.parse(listed.text);
+  const { newNonce, newAccount, newOrder, meta } = JSON.parse(listed.text);
   const account = new Account(accountKey, newNonce, init);
   const contact = email === undefined ? [] : [`mailto:${email}`];
   account.url = (await account.post(newAccount, { termsOfServiceAgreed: true, contact })).location;
   const identifiers = names.map((value) => ({ type: isIPv4(value) ? "ip" : "dns", value }));
-  const order = await account.post(newOrder, { identifiers });
+  // Let's Encrypt certifies IP addresses only with this profile: see draft-ietf-acme-profiles.
+  const needsProfile = names.some((name) => isIPv4(name)) && meta?.profiles?.shortlived !== undefined;
+  const order = await account.post(newOrder, { identifiers, ...needsProfile && { profile: "shortlived" } });
   const { authorizations, finalize } = JSON.parse(order.text);
   for (const url of authorizations) await authorize(account, url, answers);
   await account.until("ready", order.location);

@@ -63,3 +63,8 @@ export function submittedTokens(lists: readonly IfList[]): string[] {
   return lists.flatMap(({ conditions }) => conditions).filter(({ kind }) => kind === "token")
     .map(({ value }) => value);
 }
+
+/** The header Lock-Token. Explorer leaves out its brackets. */
+export function lockTokenOf({ headers }: Request): string | undefined {
+  return headers.get("Lock-Token")?.replace(/^<|>$/g, "");
+}

@@ -6,7 +6,7 @@ import { checkCondition, type Condition, isSameTag } from "../client/files/mod.t
 import { ignoreErrno, isWithin } from "../../os/mod.ts";
 import { locked } from "./answers.ts";
 import { lockHolder } from "./file_lock.ts";
-import { listHolds, submittedTokens } from "./if_header.ts";
+import { listHolds, lockTokenOf, submittedTokens } from "./if_header.ts";
 import { blockingLock, type Change, covers, type Lock, protects, shownPath } from "./lock_rules.ts";
 import type { DavRequest } from "./request.ts";
 import { type Resource, resourceAt } from "./resource.ts";
@@ -43,9 +43,9 @@ export function commitCondition({ raw, files, ifLists, resource: { path, info } 
   return { ...conditionOf(raw, files, path), ...etag && { ifMatch: [etag.value] } };
 }
 
-/** Section 6.4: a lock's token counts only from the user who took it. */
-export function submittedBy({ caller, ifLists }: DavRequest): (lock: Lock) => boolean {
-  const tokens = new Set(submittedTokens(ifLists));
+/** Section 6.4: a lock's token counts only from the user who took it. Word 2016 sends it in the header of UNLOCK. */
+export function submittedBy({ caller, ifLists, raw }: DavRequest): (lock: Lock) => boolean {
+  const tokens = new Set([...submittedTokens(ifLists), lockTokenOf(raw)]);
   return (lock) => lock.user === caller.user && tokens.has(lock.token);
 }
 

@@ -128,6 +128,20 @@ Deno.test("WebDAV", async (t) => {
     assert.equal(await me.read("/data/doc"), "saved");
   });
 
+  await t.step("a lock's token counts in the header Lock-Token too", async () => {
+    const { "Lock-Token": token } = await me.lock(201, "/data/letter");
+    await me.expect(423, "PUT /data/letter", { "Lock-Token": "<opaquelocktoken:other>" }, "lost");
+    await me.expect(204, "PUT /data/letter", { "Lock-Token": token }, "saved");
+  });
+
+  await t.step("a folder that only looks empty is not deleted", async () => {
+    await tree.mkdir("/data/links");
+    await tree.symlink("/data", "/data/links/up");
+    await me.expect(403, "DELETE /data/links");
+    await tree.remove("/data/links/up");
+    await me.expect(204, "DELETE /data/links");
+  });
+
   await t.step("a 9P lock binds WebDAV clients", async () => {
     await using file = await tree.open("/data/doc", O.RDWR);
     assert.ok(await file.lock(WHOLE_FILE));

@@ -2,6 +2,7 @@
 import { NineError } from "../../../os/mod.ts";
 import type { FileInfo } from "../../client/files/mod.ts";
 import { HttpError } from "../../http/mod.ts";
+import { lockTokenOf } from "../if_header.ts";
 import { activeLock, DavError, locked, xmlAnswer } from "../answers.ts";
 import { grantedSeconds, type Lock } from "../lock_rules.ts";
 import { checkLocks, checkWritable, submittedBy } from "../preconditions.ts";
@@ -82,7 +83,7 @@ export async function renewFileLock(request: DavRequest, info: FileInfo | undefi
 export async function unlock(request: DavRequest): Promise<Response> {
   const { raw, locks, resource: { path } } = request;
   // Windows sometimes leaves out the angle brackets.
-  const token = raw.headers.get("Lock-Token")?.replace(/^<|>$/g, "");
+  const token = lockTokenOf(raw);
   if (!token) throw new NineError("EINVAL", "UNLOCK needs a Lock-Token header");
   const lock = locks.covering(path).find((lock) => lock.token === token);
   if (!lock) throw noSuchLock(409, path);

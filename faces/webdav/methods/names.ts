@@ -8,7 +8,6 @@ import { checkParent, existing, type Resource, resourceAt } from "../resource.ts
 import { renewFileLock } from "./lock.ts";
 import { isSameTag } from "../../client/files/mod.ts";
 import { checkKeepsSync } from "../../client/places/mod.ts";
-import { isRclone } from "../is_rclone.ts";
 import { members } from "./propfind.ts";
 
 /** The client or the HTTP parser may have cut `folder/#name` short, which leaves no trace in the request. */
@@ -36,13 +35,13 @@ export async function remove(request: DavRequest): Promise<Response> {
   if (isFolder) depthOf(request, Infinity);
   using _ = await admit(request, resource, "bind");
   if (isFolder) await checkKeepsSync(files.tree, resource.path, "Deleting", SYNC_REMEDY);
-  if (isFolder && isRclone(request.raw)) await checkNotSeeminglyEmpty(request);
+  if (isFolder) await checkNotSeeminglyEmpty(request);
   await files.remove(resource.path, { recursive: true, ...commitCondition(request) });
   await endLocks(request, (path) => isWithin(path, resource.path));
   return new Response(null, { status: 204, headers: isFolder ? { "lux9-warning": FOLDER_DELETED } : {} });
 }
 
-/** WebDAV has no rmdir, so rclone deletes a folder whose listing is empty. But listings leave out some symlinks and special files. */
+/** WebDAV has no rmdir, so rclone and macOS delete a folder whose listing is empty. But listings leave out some symlinks and special files. */
 async function checkNotSeeminglyEmpty({ files, resource: { path } }: DavRequest): Promise<void> {
   for await (const _ of members(files, path)) return;
   for await (const hidden of files.entries(path)) {

@@ -43,7 +43,8 @@ export class NoPause extends NineError {
   constructor() {
     super(
       "EBUSY",
-      "A program commits to this database too often for a sound copy, which is made once the program pauses. " +
+      "A program commits to this database too often for a sound copy, or keeps it locked without a journal. " +
+        "It is copied once the program pauses or closes it. " +
         "Or let sqlite3's .backup copy it regularly, and name the database in .lux9ignore",
     );
   }
