@@ -17,6 +17,7 @@ import type { Answer } from "../../services/configuration/requests.ts";
 interface Options extends ConnectAndJsonOptions {
   readonly allow?: string[];
   readonly write?: boolean;
+  readonly compute?: boolean;
 }
 
 export function define(command: Command): void {
@@ -29,6 +30,7 @@ export function define(command: Command): void {
       (node: string, earlier: string[] = []) => [...earlier, node],
     )
     .option("--write", "with --allow: it may change files too")
+    .option("--compute", "with --allow: it may run translators here, as the outputs of recipes need")
     .option("--json", "as JSON")
     .details(`
 Mounts the folder now, and adds it to "mounts" in lux9.yaml. lux9 rollback
@@ -43,7 +45,11 @@ Examples:
     .action(serve);
 }
 
-async function serve(folder: string, path: string, { json, allow, write, ...where }: Options): Promise<void> {
+async function serve(
+  folder: string,
+  path: string,
+  { json, allow, write, compute, ...where }: Options,
+): Promise<void> {
   if (folder === "" || !path.startsWith("/")) {
     throw new Exit(
       "usage",
@@ -51,10 +57,17 @@ async function serve(folder: string, path: string, { json, allow, write, ...wher
     );
   }
   if (write && !allow) throw new Exit("usage", "--write needs --allow NODE: your own node may always write");
+  if (compute && !allow) {
+    throw new Exit("usage", "--compute needs --allow NODE: your own node may always compute");
+  }
   const mount = () => mountFolder(resolve(withUserFolder(folder)), path, allow ?? [], where);
   if (allow) {
     const { serveToNodes } = await import("./serve_to_nodes.ts");
-    return await serveToNodes(mount, { path: posix.resolve(path), nodes: allow, write, json }, where);
+    return await serveToNodes(
+      mount,
+      { path: posix.resolve(path), nodes: allow, write, compute, json },
+      where,
+    );
   }
   const answer = await mount();
   printAnswer(answer, json, summaryOf(answer));

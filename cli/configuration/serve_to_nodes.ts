@@ -13,13 +13,14 @@ interface Wanted {
   readonly path: string;
   readonly nodes: readonly string[];
   readonly write?: boolean;
+  readonly compute?: boolean;
   readonly json?: boolean;
 }
 
 /** The export comes last, so that a path which is taken by something else is never opened to the nodes. */
 export async function serveToNodes(
   mount: () => Promise<Answer>,
-  { path, nodes, write, json }: Wanted,
+  { path, nodes, write, compute, json }: Wanted,
   where: ConnectOptions,
 ): Promise<void> {
   const { members } = await withMesh(where, meshStatusOf);
@@ -34,7 +35,7 @@ export async function serveToNodes(
   printAnswer(await mount(), json, []);
   // The standard output of --json holds only JSON.
   const say = json ? note : print;
-  for (const node of nodes) await allow(node, path, { ...where, write }, say);
+  for (const node of nodes) await allow(node, path, { ...where, write, compute }, say);
   const self = members.find(({ way }) => way === "self")!.name;
   say(visible(`To mount it there: lux9 mount ${shellWord(`${self}:${path}`)} FOLDER`));
 }

@@ -16,6 +16,7 @@ export function computeMesh(
   const nameOf = (share: string) =>
     Object.hasOwn(mesh.settings.copies, share) ? mesh.settings.copies[share].name : undefined;
   return {
+    ownName: () => mesh.kept.self?.name,
     shareOf: (store) =>
       Object.keys(mesh.settings.copies).find((id) =>
         volumeStore(nameOf(id)!) === store && kept.membership.volumes.has(id)

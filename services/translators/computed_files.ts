@@ -146,6 +146,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       inputPath: (recipe, path) => pathOnNode(recipe, pathInSnapshot(recipe, path, placesOf)),
       checkReach: (recipe, digest, input, paths) => recipes.check(recipe, digest, storedOf(input), paths),
       findOffers: (output, name) => findOffers(output, name),
+      ownName: () => mesh?.ownName() ?? "NODE",
       terms: await options.terms?.(),
     });
     await started.outputs.times.load();

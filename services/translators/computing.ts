@@ -25,6 +25,7 @@ import { Grants, Library, type Module } from "../../translators/library/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import { builtInFolder } from "./built_in_modules.ts";
 import { type FindOffers, MissingModules } from "./missing_modules.ts";
+import { inputRefusal, moduleRefusal } from "./refusals_below_n.ts";
 import type { Mounted } from "./input_watches.ts";
 import { OutputEvents } from "./output_events.ts";
 
@@ -54,6 +55,8 @@ export interface ComputingOptions {
   readonly checkReach: OutputsOptions["checkReach"];
   readonly refusedTexts: RefusedTexts;
   readonly findOffers: FindOffers;
+  /** This node's name in its mesh, for advice. */
+  readonly ownName: () => string;
   readonly terms: CallerTerms | undefined;
 }
 
@@ -107,7 +110,9 @@ export class Computing {
       timesFile: join(home, "cache", "times"),
       inputPath,
       checkReach: options.checkReach,
-      whoHas: (output, name) => this.#missing.refusal(output, name),
+      whoHas: async (output, name) =>
+        await this.#missing.refusal(output, name) ?? moduleRefusal(output, name, options.ownName()),
+      whoHides: (recipe, folder) => inputRefusal(recipe, folder, options.ownName()),
     });
     this.jobs = new ServedJobs(this.outputs);
     const takeRoom = (bytes: number) => this.#cache.takeRoom(bytes);

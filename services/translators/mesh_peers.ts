@@ -16,6 +16,8 @@ import { backingOf } from "./backing.ts";
 
 /** The facts about the mesh that decide where a translator runs. */
 export interface ComputeMesh {
+  /** This node's name in it. */
+  ownName(): string | undefined;
   /** The id under which the volume of a store is shared. */
   shareOf(store: string): string | undefined;
   placesOf(share: string): readonly string[];

@@ -66,6 +66,8 @@ export interface OutputsOptions {
   ) => void;
   /** The error for a recipe's output whose module is missing here, if other nodes have that. */
   readonly whoHas?: (output: string, module: string) => Promise<NineError | undefined>;
+  /** The error for a recipe whose input lies in a folder that is missing here, if another node may have hidden that. */
+  readonly whoHides?: (recipe: string, folder: string) => NineError | undefined;
   /** Opened for one computed file; 10,000. */
   readonly inputsMax?: number;
   /** Where the modification times of outputs are saved. */

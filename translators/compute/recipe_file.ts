@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { Errno, errnoOf, type MaybePromise, NineError, type RequestContext, then } from "../../9p/mod.ts";
 import { always, recover } from "../../lib/async/maybe_promise.ts";
 import { ignoreErrno } from "../../os/mod.ts";
@@ -164,7 +165,7 @@ export class RecipeFile {
     return [...inFolders, ...singles];
   }
 
-  /** If `act` fails for a missing module, the error names the nodes that have it. */
+  /** If `act` fails for a missing module, the error names the nodes that have it. Likewise for an input that is not exported. */
   withModuleHint<T>({ start, call }: Request, act: () => MaybePromise<T>): MaybePromise<T> {
     return recover(act, async (thrown) => {
       const { whoHas, compute: { library } } = this.outputs.options;
@@ -173,8 +174,26 @@ export class RecipeFile {
         const find = async () => await library.get(name);
         if (!await ignoreErrno(["ENOENT"], find())) throw await whoHas(this.outputPath, name) ?? thrown;
       }
-      throw thrown;
+      throw await this.#hiddenInput(call) ?? thrown;
     });
+  }
+
+  async #hiddenInput(call: RequestContext): Promise<NineError | undefined> {
+    const { files, root, whoHides } = this.outputs.options;
+    const path = pathOf(files, this.node);
+    const { from = [], using = {} } = await this.peek(call) ?? {};
+    for (const written of [...from, ...Object.values(using)]) {
+      const input = posix.resolve(path, "..", this.inputPath(path, written));
+      // The folder above the file, or above the first pattern.
+      const folder = posix.dirname(input.replace(/[*?[{].*/s, "*"));
+      const refusal = whoHides?.(path, folder);
+      if (!refusal) continue;
+      let dir: object | undefined = root();
+      for (const name of folder.split("/").filter(Boolean)) {
+        dir &&= await ignoreErrno(["ENOENT"], Promise.try(() => files.walk(dir!, name, call)));
+      }
+      if (!dir) return refusal;
+    }
   }
 }
 
