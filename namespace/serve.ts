@@ -49,7 +49,7 @@ export function serve(
   }
 
   function walk(dir: Node, name: string, call: RequestContext): MaybePromise<Node> {
-    return tree.walk(dir, name, call, (member) => guard.walk(member, call));
+    return tree.walk(tree.withPoint(dir, name), name, call, (member) => guard.walk(member, call));
   }
 
   return {

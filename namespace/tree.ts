@@ -259,6 +259,14 @@ export class MountTree {
     return this.#pointOf(mount, above)?.node ?? mount.node(above);
   }
 
+  /** The directory as a point, if a mount at or below that name in it has made it one since the client walked there. */
+  withPoint(dir: Node, name: string): Node {
+    const point = dir.point ? undefined : this.#pointOf(dir.mount!, dir.inner!);
+    if (!point?.children.has(name) || point.members.length > 0) return dir;
+    point.underlying ??= dir as Backing;
+    return point.node;
+  }
+
   #pointOf(mount: Mount, inner: object): Point | undefined {
     if (mount.point.children.size === 0) return undefined;
     const names: string[] = [];

@@ -38,6 +38,8 @@ export async function readContainedLink(
   const depth = foldersAbove(fs, link).length;
   if (staysBelow(text, depth)) return text;
   const facts = await ask();
+  // In another node's folder, a link without a place lies in a bind of this node's own files, such as a Python environment.
+  if (facts && facts.depth === undefined && fs.rootPath.startsWith("/n/")) return text;
   if (facts?.depth === undefined ? !containsLinks : facts.isFollowed && facts.climbs <= depth) return text;
   throw new NineError(
     "EPERM",

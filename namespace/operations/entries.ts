@@ -6,6 +6,8 @@ import {
   type FileServer,
   type MaybePromise,
   NineError,
+  O,
+  Qt,
   type RequestContext,
   then,
 } from "../../9p/mod.ts";
@@ -193,6 +195,28 @@ export function entryOperations(
     });
   }
 
+  /** Whether the node is a directory that is mounted into another node's tree, as a build folder that stays on this machine is. */
+  function coversForeign(node: Node): boolean {
+    const { point } = node;
+    if (!point?.parent || point.members.length === 0 || point.children.size > 0) return false;
+    return point.parent.backings.some(({ mount }) => mount.source.isForeign) &&
+      (tree.qid(node).type & Qt.DIR) !== 0;
+  }
+
+  /** `cargo clean` and `rm -r` end by removing the folder itself. That succeeds once it is empty, and the mount stays. */
+  async function checkEmptied(node: Node, call: RequestContext): Promise<void> {
+    await guard.remove(node, call);
+    for (const { mount: { server }, inner } of tree.backings(node)) {
+      const handle = await server.open?.(inner, O.RDONLY, call);
+      try {
+        const entries = await server.list!(inner, handle, 0, 1, false, call);
+        if (entries.length > 0) throw new NineError("ENOTEMPTY", `${tree.path(node)} is not empty`);
+      } finally {
+        await server.close?.(inner, handle, call);
+      }
+    }
+  }
+
   /** Checks that the name may be made in that member, and returns the guard's version of `wanted`. */
   function checkNew(
     dir: Node,
@@ -274,14 +298,16 @@ export function entryOperations(
     removable: (node, call) => guard.remove(node, call),
 
     remove: (node, call) =>
-      then(checkRemoval(node, call), () => {
+      coversForeign(node) ? checkEmptied(node, call) : then(checkRemoval(node, call), () => {
         const { mount, inner } = notPoint(node, "remove");
         if (!mount.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
         return gate.change({ kind: "write", places: [{ mount, inner }] }, call, () => {
           const dir = events.isWatched ? tree.holder(node) : undefined;
           const name = mount.server.name(inner);
-          return afterwards(mount.server.remove!(inner, call), () =>
-            dir && reports.tell("remove", dir, name, call));
+          return afterwards(
+            mount.server.remove!(inner, call),
+            () => dir && reports.tell("remove", dir, name, call),
+          );
         });
       }),
 
