@@ -5,6 +5,7 @@ import {
   type ErrnoName,
   IDENTITY_XATTR,
   NineError,
+  NOBODY,
   primaryGroup,
   type Principals,
   type RequestContext,
@@ -12,16 +13,23 @@ import {
   type User,
 } from "../../../9p/mod.ts";
 
+/** The uname of a node that understands real groups. One of 0.6.0 would take an unknown group for its own, and send that back. */
+export const KEEPS_GROUPS = "node+groups";
+
 /**
  * Maps ownership for another node: the owner's files are shown as its own, and the files that it creates belong to the
- * owner. It cannot give a file away, or make a program setuid or setgid.
+ * owner. The owner's primary group is shown as its own too, and other groups keep their numbers. It cannot give a file away, or
+ * make a program setuid or setgid.
  */
 export class AsOwner {
   constructor(readonly owner: User, readonly principals: Principals) {}
 
   show(attr: Attr, { user }: RequestContext): Attr {
     if (attr.uid === this.owner.name) attr.uid = user.name;
-    if (this.owner.groups.has(attr.gid)) attr.gid = user.name;
+    const isOwnGroup = user.keepsGroups
+      ? attr.gid === primaryGroup(this.owner)
+      : this.owner.groups.has(attr.gid);
+    if (isOwnGroup) attr.gid = user.name;
     return attr;
   }
 
@@ -30,14 +38,15 @@ export class AsOwner {
     return { ...what, uid: this.owner.name, gid: primaryGroup(this.owner) };
   }
 
-  /** Drops a uid or gid that changes nothing, and refuses any other. */
+  /** Drops a uid that changes nothing, and refuses any other. A new group is checked as the owner's would be, by the file's server. */
   change({ uid, gid, ...rest }: Change, isDirectory: boolean, { user }: RequestContext): Change {
     const { principals } = this;
     const isOwn = (uid === undefined || principals.uid(uid) === principals.uid(user.name)) &&
-      (gid === undefined || principals.gid(gid) === principals.gid(user.name));
+      (gid === undefined || user.keepsGroups || principals.gid(gid) === principals.gid(user.name));
     if (!isOwn) throw new NineError("EPERM", `${user.name} may not change the owner of files`);
     if (rest.mode !== undefined) checkMode(rest.mode, isDirectory);
-    return rest;
+    if (gid === undefined || !user.keepsGroups) return rest;
+    return { ...rest, gid: principals.gid(gid) === NOBODY ? primaryGroup(this.owner) : gid };
   }
 
   /** Attributes outside `user.` have meaning for the machine, such as the capabilities of programs. */

@@ -4,6 +4,7 @@ import {
   type Listener,
   NineError,
   NOBODY,
+  primaryGroup,
   type Principal,
   Principals,
   type RequestContext,
@@ -13,13 +14,14 @@ import type { Namespace } from "../../../namespace/mod.ts";
 import type { Connect } from "../../../servers/remote/mod.ts";
 import type { CachedRemote, Clock } from "../../../servers/remote/cache/mod.ts";
 import { RESUME_TIMEOUT_MS } from "../../network/resumable/mod.ts";
+import { KEEPS_GROUPS } from "../exports/mod.ts";
 
 /** The parts of this node that mount other nodes' trees. */
 export interface PeerHost {
   readonly namespace: Namespace;
   /** Closes a connection once nothing mounts its tree. */
   readonly servers: { own(remote: CachedRemote): FileServer<object> };
-  readonly users: { readonly owner: User };
+  readonly users: { readonly owner: User; readonly principals: Principals };
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
   /** A request of the node's owner. */
   readonly call: RequestContext;
@@ -66,6 +68,8 @@ interface Shown {
 const SILENT_MS = 2000;
 /** Longer than the pauses of a person who looks around. */
 const IDLE_MS = 15_000;
+/** The number of our primary group stands for the peer's primary group. Another group with that number there is shown as this one. */
+const SPARE_GID = 65_533;
 
 export function peerTrees(
   { namespace, servers, users, owned, call, clock }: PeerHost,
@@ -77,8 +81,22 @@ export function peerTrees(
   const hidden = new Map<string, string>();
   const { owner } = users;
   // The peer shows its owner's files, which this node may use, as nobody's. Other numeric ids mean other users there.
-  const groups = [...owner.groups].slice(0, 1);
-  const principals = new Principals([[owner.name, NOBODY]], groups.map((group) => [group, NOBODY]));
+  const ownGroup = primaryGroup(owner);
+  const principals = new Principals([[owner.name, NOBODY]], [
+    [ownGroup, NOBODY],
+    [`gid:${SPARE_GID}`, users.principals.gid(ownGroup)],
+  ]);
+
+  /** The peer's groups have no names here, so a group is sent by its number. */
+  function numberGroups({ server }: CachedRemote): void {
+    const setattr = server.setattr!;
+    server.setattr = (dentry, change, handle, call) => {
+      const gid = change.gid === undefined || change.gid === ownGroup
+        ? NOBODY
+        : users.principals.gid(change.gid);
+      return setattr(dentry, gid === NOBODY ? change : { ...change, gid: `gid:${gid}` }, handle, call);
+    };
+  }
 
   /** The label of another mount at that path, if there is one. */
   function other(path: string, label: string): string | undefined {
@@ -122,6 +140,7 @@ export function peerTrees(
       const onDemand = { idleMs, presence };
       const peer = cachedRemote(connectIfThere, {
         name,
+        uname: KEEPS_GROUPS,
         ownRoot: owned,
         silentMs: SILENT_MS,
         // As long for a node that restarts as for a network that is down.
@@ -133,6 +152,7 @@ export function peerTrees(
         clock,
         onDoubt: (file) => namespace.events.invalidate({ file, isUnconfirmed: true }),
       });
+      numberGroups(peer);
       const entry: Shown = { name, remote: peer };
       shown.set(key, entry);
       await namespace.mount(servers.own(peer), path, call, { label: labelOf(key), isForeign: true });
