@@ -332,6 +332,12 @@ export class Namespace {
     return this.#tree.backings(node).length > 1;
   }
 
+  /** The members of a directory whose names the user may see. */
+  listable(dir: Node, { user }: RequestContext): Backing[] {
+    this.#sight.forget();
+    return this.#tree.backings(dir).filter(({ mount, inner }) => this.#sight.lists(mount.node(inner), user));
+  }
+
   /** The directory that has a file's name. In a union, that is one of the members. */
   holder(node: Node): Node {
     return this.#tree.holder(node);

@@ -16,6 +16,8 @@ export interface Export {
 
 /** Each reader gets the events of the directories that it may list. */
 const EVENTS = "/log/events";
+/** Likewise, for the directories that the reader writes to it. That changes no file. */
+export const WATCH = "/log/watch";
 /** Other nodes' exports are never re-exported. */
 const OTHERS = "/n";
 /** Compute paths: `/x/PIPELINE/PATH` is what a pipeline makes of the file at PATH. */
@@ -53,7 +55,7 @@ const BIND: Decision = { effect: "deny", rule: "only the owner may change the na
  * 2. change what is there where the export says `write`; the exported name itself stays,
  * 3. run translators on it where the export says `compute`,
  * 4. walk through the directories that lead there, and read nothing of them,
- * 5. read `/log/events`, and nothing else of the log,
+ * 5. read `/log/events` and use `/log/watch`, and nothing else of the log,
  * 6. read its own refused saves and send jobs, if it may compute anywhere.
  */
 export function mayExported(
@@ -113,7 +115,8 @@ function mayCompute(exports: readonly Export[], action: Action, target: string, 
 }
 
 function mayFollow(action: Action, path: string): Decision {
-  const isAllowed = path === EVENTS
+  if (path === WATCH && action === "write") return FOLLOWS;
+  const isAllowed = path === EVENTS || path === WATCH
     ? action === "walk" || action === "read"
     : action === "walk" && path === "/log";
   return isAllowed ? FOLLOWS : NOT_EXPORTED;

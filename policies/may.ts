@@ -1,4 +1,4 @@
-import { mayExported } from "./exported.ts";
+import { mayExported, WATCH } from "./exported.ts";
 import type { Position } from "./position.ts";
 import { type Action, type Decision, isChange, type Subject } from "./rule.ts";
 
@@ -37,5 +37,6 @@ export function may(subject: Subject, action: Action, path: () => string, positi
   if (action === "borrow" && subject.standing === "claimed") return exports ? BORROWS_HERE : BORROWS_OWN;
   if (exports) return mayExported(exports, action === "attach" ? "walk" : action, path(), subject.name);
   if (subject.standing === "claimed") return action === "bind" ? BIND : CLAIMED;
+  if (action === "write" && path() === WATCH) return NONE_READS;
   return isChange(action) ? NONE_ONLY_READS : NONE_READS;
 }

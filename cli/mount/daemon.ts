@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import process from "node:process";
 import { type Address, type FileServer, formatAddress, namesOf } from "../../9p/mod.ts";
 import { dialPolled, IO_BYTES_MAX, Owners, Poller } from "../../faces/fuse/mod.ts";
 import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
@@ -49,7 +50,6 @@ export async function serveMount(
   });
   const own = ownerOf(address);
   const source = formatAddress(address);
-  const owners = new Owners(principals, { ...own, ownsNode: isOurs && address.net === "unix" });
   // Without allow_other, the kernel would admit only root.
   const isForOneUser = !options.allowOther && own.uid !== Deno.uid();
   const allowOther = options.allowOther || isForOneUser;
@@ -60,6 +60,16 @@ export async function serveMount(
   };
   const server = tree.server as FileServer<object>;
   const isOfOtherNode = root !== undefined && root.length > 1 && root[0] === "n";
+  // Root passes the kernel's checks anyway, and other users of the mount need them.
+  const checksBits = isOfOtherNode && own.uid !== 0 && !allowOther && !serverChecksAccess;
+  const checkedGroups = options.allowOther || checksBits || serverChecksAccess
+    ? undefined
+    : process.getgroups!();
+  const owners = new Owners(principals, {
+    ...own,
+    ownsNode: isOurs && address.net === "unix",
+    checkedGroups,
+  });
   const distant = isOfOtherNode ? waitForNode(server, waitMs, () => tree.isConnected) : undefined;
   const { session, stop } = await startMount(
     {
@@ -70,10 +80,17 @@ export async function serveMount(
       isAway: () => !tree.isConnected || distant?.isWaiting() === true,
       containsLinks: options.containLinks,
       isForOneUser,
+      checksBits,
       owners,
       poller,
     },
-    { folder, source, allowOther, serverChecksAccess, readOnly: options.readOnly ?? false },
+    {
+      folder,
+      source,
+      allowOther,
+      serverChecksAccess: serverChecksAccess || checksBits,
+      readOnly: options.readOnly ?? false,
+    },
     catchSignals,
   );
   onConnected = () => {

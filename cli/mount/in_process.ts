@@ -1,3 +1,4 @@
+import process from "node:process";
 import { formatAddress, reasonOf } from "../../9p/mod.ts";
 import { Owners, Poller } from "../../faces/fuse/mod.ts";
 import type { RunningNode } from "../../services/mod.ts";
@@ -35,7 +36,8 @@ async function serve(
   { home, allowOther = false }: NodeMountOptions,
 ): Promise<() => Promise<void>> {
   const direct = node.directSession();
-  const own = { uid: Deno.uid()!, gid: Deno.gid()!, ownsNode: true };
+  const checkedGroups = allowOther ? undefined : process.getgroups!();
+  const own = { uid: Deno.uid()!, gid: Deno.gid()!, ownsNode: true, checkedGroups };
   const mount = await startMount({
     server: direct.server,
     root: [],

@@ -6,8 +6,8 @@ import {
   type MountQuestion,
 } from "../../9p/client_only.ts";
 import { namesOf, O } from "../../9p/mod.ts";
+import { linesOf } from "../../9p/watches/mod.ts";
 import { type FileSystem, walkPath } from "./file_system.ts";
-import { linesOf } from "./follow.ts";
 import type { Inode } from "./inodes.ts";
 import { Opcode } from "./kernel/abi.ts";
 import { type Request, UNINTERRUPTED } from "./kernel/request.ts";
@@ -47,7 +47,7 @@ export class Borrowers {
     const send = (answer: MountAnswer) =>
       server.write(node, handle, 0, new TextEncoder().encode(`${JSON.stringify(answer)}\n`), UNINTERRUPTED);
     try {
-      for await (const lines of linesOf(server, node, handle)) {
+      for await (const lines of linesOf(server, node, handle, UNINTERRUPTED)) {
         for (const line of lines) this.#answer(JSON.parse(line), handle, send).catch(() => {});
       }
     } finally {

@@ -9,6 +9,7 @@ import {
   type RequestContext,
   S,
 } from "../../9p/mod.ts";
+import { looksStored } from "../../9p/leases/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { isMadeUp, KernelCache } from "./kernel_cache.ts";
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
@@ -179,6 +180,7 @@ export class FileSystem {
       this.putAttr(
         out.put(abi.entry_out, { nodeid: inode.id, entry_valid: name, attr_valid: attr }),
         inode.attr,
+        inode,
       );
     };
   }
@@ -254,7 +256,17 @@ export class FileSystem {
       this.owners.uid(uid) === this.owners.own.uid;
   }
 
-  putAttr(out: Packet, attr: Attr): void {
+  /** A bind or an import can show another node's files outside `/n`. The node sends no invalidations there. */
+  #mayBeDistant(dir: Inode | undefined): boolean {
+    if (!dir?.isDirectory) return false;
+    return this.cache.isFollowing && this.cache.isUnwatched(dir) && looksStored(dir.attr.qid) ||
+      this.isDistant(dir);
+  }
+
+  putAttr(out: Packet, attr: Attr, inode: Inode): void {
+    const { uid, gid } = this.#mayBeDistant(inode.dentries.at(-1)?.dir) || this.#mayBeDistant(inode)
+      ? this.owners.ofDistant(attr)
+      : { uid: this.owners.uid(attr.uid), gid: this.owners.gid(attr.gid) };
     out.put(abi.attr, {
       ino: BigInt(attr.qid.path),
       size: attr.size,
@@ -267,8 +279,8 @@ export class FileSystem {
       ctimensec: attr.ctimeNsec,
       mode: this.#isClosedTop(attr) ? attr.mode & ~0o077 : attr.mode,
       nlink: attr.nlink,
-      uid: this.owners.uid(attr.uid),
-      gid: this.owners.gid(attr.gid),
+      uid,
+      gid,
       rdev: attr.rdev,
       blksize: (attr.mode & S.IFMT) === S.IFREG ? BLOCK_BYTES : 0,
     });

@@ -3,17 +3,15 @@ import {
   type Invalidation,
   INVALIDATIONS_PATH,
   namesOf,
-  NineError,
   O,
   parseInvalidation,
 } from "../../9p/mod.ts";
 import { SERIAL_XATTR } from "../../9p/client_only.ts";
+import { linesOf } from "../../9p/watches/mod.ts";
 import { Serial } from "./current/serial.ts";
 import type { KernelCache } from "./kernel_cache.ts";
 import { walkPath } from "./file_system.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
-
-const READ_BYTES = 64 * 1024;
 
 /** Reads what others change, for as long as this connection lasts. With a server that does not report it, leases stay short. */
 export async function followInvalidations(
@@ -35,7 +33,7 @@ export async function followInvalidations(
   cache.reset(true);
   cache.serial = serial;
   try {
-    for await (const lines of linesOf(server, node, handle)) {
+    for await (const lines of linesOf(server, node, handle, UNINTERRUPTED)) {
       for (const line of lines) {
         const change = parseInvalidation(line);
         if (change.isBorrowed) onBorrowed();
@@ -59,26 +57,5 @@ async function serialOf(server: FileServer<object>, node: object): Promise<Seria
   } catch {
     // Another 9P server publishes none. A lost connection is noticed by the first read.
     return undefined;
-  }
-}
-
-/** The lines of an open file whose reads wait, until it ends. */
-export async function* linesOf(
-  server: FileServer<object>,
-  node: object,
-  handle: unknown,
-): AsyncGenerator<string[]> {
-  const into = new Uint8Array(READ_BYTES);
-  const decoder = new TextDecoder();
-  let rest = "";
-  for (let offset = 0;;) {
-    const read = await server.read!(node, handle, offset, into, UNINTERRUPTED);
-    const bytes = typeof read === "number" ? into.subarray(0, read) : read;
-    if (bytes.length === 0) return;
-    offset += bytes.length;
-    const lines = (rest + decoder.decode(bytes, { stream: true })).split("\n");
-    rest = lines.pop()!;
-    if (rest.length > READ_BYTES) throw new NineError("EPROTO", `A line of more than ${READ_BYTES} bytes`);
-    yield lines;
   }
 }

@@ -36,6 +36,10 @@ export class KernelCache {
   readonly names: KnownNames = new KnownNames();
   /** Set while a node on this machine publishes it. */
   serial: Serial | undefined;
+  /** Called whenever the kernel is given an inode's attributes. */
+  onLease = (_inode: Inode): void => {};
+  /** Called for each name that this mount makes or removes, or whose file it changes. */
+  onOwnChange = (_dir: Inode, _name: string): void => {};
   /** The invalidations that the kernel has not been given yet. */
   #undelivered = 0;
   /** The seconds of a directory's lease, 0 where it is not watched; undefined while the node's reports are not read. */
@@ -71,6 +75,16 @@ export class KernelCache {
     return this.#watched?.get(dir) ?? 0;
   }
 
+  /** Whether the node's reports are read. */
+  get isFollowing(): boolean {
+    return this.#watched !== undefined;
+  }
+
+  /** Whether it is known that no invalidations come for the directory. */
+  isUnwatched(dir: Inode): boolean {
+    return this.#watched === undefined || this.#watched.get(dir) === 0;
+  }
+
   /** Whether each change in the directory is reported before it is answered. In a host folder, inotify comes later. */
   isReportedAtOnce(dir: Inode): boolean {
     return this.watchedSec(dir) === WATCHED_SEC;
@@ -92,6 +106,7 @@ export class KernelCache {
 
   /** Call it before this mount asks for a change of the directory. `name` is one that the change may add. */
   changing(dir: Inode, name?: string): void {
+    if (name !== undefined) this.onOwnChange(dir, name);
     for (const place of this.inodes.withQid(dir.attr.qid.path)) {
       if (name !== undefined) this.names.add(place, name);
       // The kernel drops only the listing of the place where the change is made.
@@ -115,6 +130,7 @@ export class KernelCache {
     const isAlone = stamp === this.stamp;
     // A change of a file does not change its directory.
     const dir = inode.isDirectory ? undefined : inode.dentries[0]?.dir;
+    if (dir) this.onOwnChange(dir, inode.dentries[0].name);
     if (dir?.stamp === this.stamp) dir.stamp++;
     this.changes++;
     if (!attr || !isAlone || !isSameFile(inode.attr, attr) || isMadeUp(attr)) return;
@@ -136,6 +152,7 @@ export class KernelCache {
 
   /** Seconds for which the kernel may keep the inode's last name and its attributes, which were asked for in `epoch`. */
   lease(inode: Inode, epoch: number): { name: number; attr: number } {
+    this.onLease(inode);
     if (epoch !== this.epoch || isMadeUp(inode.attr)) return { name: 0, attr: 0 };
     const secondsIn = (dir: Inode | undefined) => dir && this.watchedSec(dir) || UNWATCHED_SEC;
     // A tree goes with its recipe, and only the recipe's name is reported then.

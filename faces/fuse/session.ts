@@ -4,6 +4,7 @@ import { Borrowers } from "./borrowers.ts";
 import { FileSystem, isGone, type Operation, type Operations, type Server, walkPath } from "./file_system.ts";
 import { followInvalidations } from "./follow.ts";
 import { Inodes } from "./inodes.ts";
+import { DistantWatches } from "./inotify/distant_watches.ts";
 import { Replay } from "./inotify/replay.ts";
 import { abi, Capability, Fuse, IO_BYTES_MAX, MINOR_VERSION, Opcode } from "./kernel/abi.ts";
 import { Device, type Receiver } from "./kernel/device.ts";
@@ -17,6 +18,7 @@ import { lockOperations } from "./operations/locks.ts";
 import { isGuest } from "./operations/creation.ts";
 import { nameOperations } from "./operations/names.ts";
 import { isMadeUp } from "./kernel_cache.ts";
+import { refusalByBits } from "./owner_bits.ts";
 import type { Owners } from "./owners.ts";
 import { featuresOf } from "./kernel/features.ts";
 
@@ -54,6 +56,8 @@ export interface SessionOptions {
   readonly containsLinks?: boolean;
   /** Whether only the user of `owners` and root may use a mount that the kernel opens to everybody. */
   readonly isForOneUser?: boolean;
+  /** Whether the daemon checks permission bits, as neither the kernel nor the node does. */
+  readonly checksBits?: boolean;
   readonly owners: Owners;
   /** The one that serves the socket of a remote tree; a shared one for a direct session. */
   readonly poller: Poller;
@@ -131,6 +135,7 @@ export class FuseSession implements Receiver {
   readonly #pending = new Map<number, Request>();
   readonly #borrowers: Borrowers;
   #replay: Replay | undefined;
+  #distant: DistantWatches | undefined;
   #isStopped = false;
   #following = Promise.resolve();
 
@@ -168,7 +173,7 @@ export class FuseSession implements Receiver {
       ...nameOperations(fs, options),
       ...attributeOperations(fs, options.isAway),
       ...fileOperations(fs, options.log, options.mayLag),
-      ...directoryOperations(fs),
+      ...directoryOperations(fs, (dir, entries) => this.#distant?.listed(dir, entries)),
       ...lockOperations(fs),
     };
     for (const [name, operation] of Object.entries(operations)) {
@@ -181,6 +186,8 @@ export class FuseSession implements Receiver {
   /** From now on, changes by others raise inotify events in the mount, whose device is `major:minor`. */
   raiseEvents(mounted: { readonly path: string; readonly device: string }): void {
     this.#replay = new Replay(this.#fs, mounted, this.#options.log);
+    const { isNode, checksBits = false } = this.#options;
+    if (isNode) this.#distant = new DistantWatches(this.#fs, this.#replay, checksBits);
     this.#fs.moves.mountPoint = mounted.path;
   }
 
@@ -191,6 +198,8 @@ export class FuseSession implements Receiver {
     if (this.#options.isNode) {
       this.#following = this.#following.then(() =>
         followInvalidations(this.#options, fs.cache, (change) => {
+          // A new mount below the root shows only in the listing of a fresh fid.
+          if ((change.file ?? change.dir) === undefined && this.#options.root.length > 0) this.#findRoot();
           fs.moves.changed(change);
           this.#replay?.changed(change);
         }, () => void this.#borrowers.announced())
@@ -208,6 +217,7 @@ export class FuseSession implements Receiver {
   stop(): Promise<void> {
     const { device } = this.#fs;
     this.#isStopped = true;
+    this.#distant?.stop();
     for (const unique of this.#pending.keys()) device.reply(unique, Errno.ENOTCONN);
     return device.endNotifications();
   }
@@ -255,7 +265,8 @@ export class FuseSession implements Receiver {
       ) {
         this.#fs.moves.outdatedPaths.check(request.header.pid, inode);
       }
-      const later = operation(request, inode);
+      const mustCheck = this.#options.checksBits && operation === this.#operations[opcode];
+      const later = mustCheck && refusalByBits(this.#fs, request, inode) || operation(request, inode);
       const reply = later instanceof Promise ? await later : later;
       if (opcode === Opcode.OPEN || opcode === Opcode.OPENDIR) this.#fs.locks.lost.opened(request, inode);
       if (this.#fs.isBorrowed && WITH_ATTRIBUTES.has(opcode)) this.#outdateWritten();

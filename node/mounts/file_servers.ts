@@ -6,10 +6,12 @@ import { processClaim, type Users } from "../users/mod.ts";
 import { dialImport } from "./dial_import.ts";
 
 type Server = FileServer<object>;
+type OwnedRemote = Pick<Remote, "address" | "close"> & { readonly server: Server; outdateCache?(): void };
 
 /** File servers that hold something, such as descriptors or a connection, until they are closed. */
 export class FileServers {
   readonly #closing = new Map<Server, () => void | Promise<void>>();
+  readonly #outdating = new WeakMap<Server, () => void>();
   /** The trees of other nodes, by what messages call them. */
   readonly remotes = new Map<Server, string>();
   readonly remotesChanged = new Subscribers();
@@ -44,11 +46,17 @@ export class FileServers {
   }
 
   /** The tree behind the connection, which is closed when nothing mounts the tree any more. */
-  own({ server, address, close }: Pick<Remote, "address" | "close"> & { readonly server: Server }): Server {
+  own({ server, address, close, outdateCache }: OwnedRemote): Server {
+    if (outdateCache) this.#outdating.set(server, outdateCache);
     this.#closing.set(server as Server, close);
     this.remotes.set(server as Server, address);
     this.remotesChanged.emit();
     return server as Server;
+  }
+
+  /** Makes the cache of another node's tree, if it has one, ask that node before it answers again. */
+  outdateCache(server: Server): void {
+    this.#outdating.get(server)?.();
   }
 
   /** Flushes and closes a server. Does nothing if it does not own that server. */

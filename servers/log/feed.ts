@@ -60,7 +60,24 @@ export class Reader {
     readonly close: () => void,
   ) {}
 
+  get queuedBytes(): number {
+    return this.#queuedBytes;
+  }
+
   push(line: object): void {
+    this.pushAll([line]);
+  }
+
+  /** A waiting read gets the lines together. */
+  pushAll(lines: readonly object[]): void {
+    for (const line of lines) this.#add(line);
+    for (const waiting of this.#waiting) {
+      if (this.#queue.length === 0) return;
+      waiting.give(this.#take(waiting.max));
+    }
+  }
+
+  #add(line: object): void {
     const bytes = jsonLine(line);
     // The count of dropped lines takes their place in the stream.
     const gap = this.#dropped > 0 ? jsonLine(droppedLine(this.#dropped)) : new Uint8Array();
@@ -69,10 +86,6 @@ export class Reader {
       if (this.#dropped > 0) this.#put(gap);
       this.#dropped = 0;
       this.#put(bytes);
-    }
-    for (const waiting of this.#waiting) {
-      if (this.#queue.length === 0) return;
-      waiting.give(this.#take(waiting.max));
     }
   }
 

@@ -17,6 +17,7 @@ import { checkRootAname } from "../../lib/aname.ts";
 import { Errors } from "./errors.ts";
 import { Feed, type FeedOptions, type Reader } from "./feed.ts";
 import { readBytes } from "../../lib/io/read_bytes.ts";
+import { type OpenWatches, WatchFile } from "./watch_file.ts";
 
 /** A change, as it stands in `/log/events` after the time. */
 export interface EventLine {
@@ -66,6 +67,8 @@ export interface LogOptions extends FeedOptions {
     listener: (line: Invalidation, origin: object | undefined) => void,
     reader?: object,
   ) => () => void;
+  /** Serves the file `watch`. Without it there is no such file. */
+  readonly watches?: OpenWatches;
 }
 
 export interface Log {
@@ -76,7 +79,7 @@ export interface Log {
   error(error: ErrorLine, scopes?: User["scopes"]): void;
 }
 
-type Name = "/" | "events" | "errors" | "invalidations" | "audit";
+type Name = "/" | "events" | "errors" | "invalidations" | "audit" | "watch";
 interface Node {
   readonly name: Name;
   readonly path: number;
@@ -84,7 +87,9 @@ interface Node {
   readonly blocks?: boolean;
 }
 type Handle =
-  & ({ readonly reader: Reader } | { readonly bytes: Uint8Array } | { readonly stored: StoredLog })
+  & ({ readonly reader: Reader | WatchFile } | { readonly bytes: Uint8Array } | {
+    readonly stored: StoredLog;
+  })
   & { readonly user: User };
 
 const ROOT: Node = { name: "/", path: 1 };
@@ -94,6 +99,16 @@ const FILES: readonly Node[] = [{ name: "events", path: 2, blocks: true }, { nam
   blocks: true,
 }];
 const AUDIT: Node = { name: "audit", path: 5 };
+const WATCH: Node = { name: "watch", path: 6, blocks: true };
+
+const MODES: Readonly<Record<Name, number>> = {
+  "/": S.IFDIR | 0o555,
+  events: S.IFREG | 0o444,
+  errors: S.IFREG | 0o444,
+  invalidations: S.IFREG | 0o444,
+  audit: S.IFREG | 0o400,
+  watch: S.IFREG | 0o666,
+};
 
 const ERROR_BYTES_MAX = 1024 * 1024;
 /** Files that one user other than the owner may have open here: each holds its lines. */
@@ -104,10 +119,11 @@ const OPENS_MAX = 64;
  * none. It can be walked to and is not listed: no type of file would do, since kernels answer opens of fifos and devices
  * themselves. `errors`: the last reasons behind the reader's own errors; the owner sees everybody's.
  * `invalidations`: like `events`, for the caches of the owner's mounts (`INVALIDATIONS_PATH`). `audit`: for the owner.
+ * `watch`: like `events`, for the directories that the reader writes to it (`WATCH_PATH`).
  */
 export function log(options: LogOptions): Log {
   const now = options.now ?? Date.now;
-  const files = options.audit ? [...FILES, AUDIT] : FILES;
+  const files = [...FILES, ...options.audit ? [AUDIT] : [], ...options.watches ? [WATCH] : []];
   /** Blocking files are not listed, so that `grep -r` ends. */
   const listed = files.filter(({ blocks }) => !blocks);
   const feed = new Feed(options);
@@ -117,8 +133,7 @@ export function log(options: LogOptions): Log {
   const startedSec = Math.floor(now() / 1000);
 
   function attr(node: Node): Attr {
-    const mode = node === ROOT ? S.IFDIR | 0o555 : S.IFREG | (node === AUDIT ? 0o400 : 0o444);
-    return plainAttr(qid(node), mode, options.uid, options.gid, startedSec);
+    return plainAttr(qid(node), MODES[node.name], options.uid, options.gid, startedSec);
   }
 
   /** Readers that are no other nodes. */
@@ -145,6 +160,20 @@ export function log(options: LogOptions): Log {
     }, session);
     const reader = new Feed(options).reader(user, unlisten);
     return { user, reader };
+  }
+
+  async function watchDirectories(call: RequestContext): Promise<Handle> {
+    const { user } = call;
+    if (user.scopes) {
+      throw new NineError("EACCES", "A token with scopes may not watch directories: read events");
+    }
+    countOpen(user);
+    try {
+      return { user, reader: await WatchFile.open(options.watches!, call) };
+    } catch (thrown) {
+      uncountOpen(user);
+      throw thrown;
+    }
   }
 
   function countOpen(user: User): void {
@@ -177,6 +206,7 @@ export function log(options: LogOptions): Log {
     getattr: attr,
     open(node, flags, call): MaybePromise<Handle> {
       const { user } = call;
+      if (node === WATCH) return watchDirectories(call);
       if ((flags & O.ACCMODE) !== O.RDONLY) throw new NineError("EACCES", `${node.name} can only be read`);
       if (node === ROOT) return { user, bytes: new Uint8Array() };
       if (node === AUDIT) return options.audit!().then((stored) => ({ user, stored }));
@@ -198,6 +228,13 @@ export function log(options: LogOptions): Log {
       if (next instanceof Promise) return next;
       into.set(next);
       return next.byteLength;
+    },
+    write(node, handle, _offset, data) {
+      if (!("reader" in handle && handle.reader instanceof WatchFile)) {
+        throw new NineError("EACCES", `${node.name} can only be read`);
+      }
+      handle.reader.write(data);
+      return data.byteLength;
     },
     getxattr(node, name) {
       if (node === ROOT || name !== READS_XATTR) {

@@ -6,17 +6,19 @@ import {
   errnoOf,
   type Invalidation,
   NineError,
+  type Qid,
   Qt,
   reasonOf,
   S,
 } from "../../../9p/mod.ts";
+import type { WatchedFile } from "../../../9p/watches/mod.ts";
 import type { FileSystem, Operation } from "../file_system.ts";
 import type { Inode } from "../inodes.ts";
 import { abi, Opcode } from "../kernel/abi.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import type { Order } from "./replayer.ts";
 import { ReplayerProcess } from "./replayer_process.ts";
-import { hasWatchers } from "./watchers.ts";
+import { watchedInodes } from "./watchers.ts";
 
 /** As inotify's own queue by default. More are dropped. */
 const QUEUED_MAX = 16_384;
@@ -24,6 +26,8 @@ const QUEUED_MAX = 16_384;
 const LOOK_MS = 2000;
 const WATCHED_MS = 30_000;
 const PAUSE_MS = 50;
+const LOOKED_AHEAD = 64;
+const TRIES_MAX = 5;
 /** Node IDs from here on are no file's. */
 const FIRST_PHANTOM = 2 ** 50;
 /** The only requests of the replayer that reach the server. */
@@ -38,7 +42,19 @@ interface Changed {
   readonly isOfName: boolean;
   /** The name was created, even if it was removed again since. */
   readonly isNew: boolean;
+  /** Set if the node has said what the name leads to, so that no walk is needed. */
+  readonly reported?: { readonly known: WatchedFile | undefined; readonly found: WatchedFile | undefined };
 }
+
+type Call = Pick<Order, "does" | "isDirectory"> & {
+  /** For a removal: a program watches the file itself. */
+  readonly isWatched?: boolean;
+  /** For a removal: another file has the name by now. */
+  readonly isReplaced?: boolean;
+};
+
+/** The call that the replayer is making. */
+type Current = Changed & Call & { isFaked?: boolean; isMade?: boolean };
 
 /**
  * Raises inotify events for what others change. The kernel raises them only for system calls, so a process of ours makes the
@@ -50,10 +66,10 @@ export class Replay {
   #mustWatchAgain = false;
   #isRunning = false;
   #process: ReplayerProcess | undefined;
-  #current:
-    | (Changed & Pick<Order, "does" | "isDirectory"> & { isFaked?: boolean; isMade?: boolean })
-    | undefined;
+  #current: Current | undefined;
   #nextPhantom = FIRST_PHANTOM;
+  /** The inode numbers that programs watch. They are looked up once for each batch of changes, if it needs them. */
+  #watched: Promise<Set<number>> | undefined;
 
   constructor(
     readonly fs: FileSystem,
@@ -84,6 +100,30 @@ export class Replay {
     }
   }
 
+  /** A name that led to `known` leads to `found` now. Either is undefined for no file. */
+  found(dir: Inode, name: string, { isNew, ...reported }: Changed["reported"] & { isNew: boolean }): void {
+    const key = `${dir.id} reported ${name}`;
+    const queued = this.#queue.get(key);
+    const known = queued ? queued.reported!.known : reported.known;
+    const child = dir.children?.get(name);
+    // A lookup may have given the name to the new file already.
+    const isReplaced = known && !known.isDirectory && known.file !== child?.attr.qid.path;
+    this.#queue.set(key, {
+      dir,
+      name,
+      before: queued?.before ?? (isReplaced && this.fs.inodes.withQid(known.file)[0] || child),
+      isOfName: true,
+      isNew: isNew || queued?.isNew === true,
+      reported: { known, found: reported.found },
+    });
+    if (!this.#isRunning) this.#run();
+  }
+
+  /** Resolves when the queue has room. `found` drops nothing, so its caller waits for this. */
+  async room(): Promise<void> {
+    while (this.#queue.size >= QUEUED_MAX / 2) await sleep(PAUSE_MS);
+  }
+
   /** The handler for a request of the replayer; undefined if the usual one applies. */
   operationFor({ header }: Request): Operation | undefined {
     return header.pid === this.#process?.pid && !PASSED.includes(header.opcode) ? this.#answer : undefined;
@@ -96,7 +136,7 @@ export class Replay {
       const mustWatchAgain = this.#mustWatchAgain;
       this.#mustWatchAgain = false;
       try {
-        if (await hasWatchers(this.mounted.device)) {
+        if ((await watchedInodes(this.mounted.device)).size > 0) {
           this.#mustWatchAgain ||= mustWatchAgain;
           await this.#replayForAWhile(changes);
           continue;
@@ -121,10 +161,21 @@ export class Replay {
     await using process = this.#process = new ReplayerProcess();
     for (const untilMs = performance.now() + WATCHED_MS;; changes = this.#take()) {
       if (this.#mustWatchAgain) await this.#watchAgain();
-      for (const change of changes) await this.#replay(change, process);
+      this.#watched = undefined;
+      for (const [at, change] of changes.entries()) {
+        if (at % LOOKED_AHEAD === 0) await this.#lookAhead(changes.slice(at, at + LOOKED_AHEAD));
+        await this.#replay(change, process);
+      }
       if (performance.now() > untilMs) return;
       await sleep(PAUSE_MS);
     }
+  }
+
+  /** Fills the node's cache in one round trip, where each replayed call would take its own. It meets any error again. */
+  async #lookAhead(changes: readonly Changed[]): Promise<void> {
+    const walks = changes.filter(({ reported }) => reported?.found)
+      .map(({ dir, name }) => Promise.try(() => this.fs.server.walk(dir.node, name, UNINTERRUPTED)));
+    await Promise.allSettled(walks);
   }
 
   /** An inotify watcher makes no call that would renew the node's watches. */
@@ -137,36 +188,62 @@ export class Replay {
   }
 
   async #replay(change: Changed, process: ReplayerProcess): Promise<void> {
-    for (const what of await this.#whatHappened(change)) {
-      const below = this.fs.inodes.pathOf(change.dir);
+    const { dir, name, reported } = change;
+    const calls = await this.#whatHappened(change);
+    // One report stands for a new file and the writes to it.
+    if (reported?.found?.isDirectory === false && calls.at(-1)?.does === "create") {
+      calls.push({ does: "modify", isDirectory: false });
+    }
+    for (const call of calls) {
+      const below = this.fs.inodes.pathOf(dir);
       if (below === undefined) return;
-      this.#current = { ...change, ...what };
-      await process.run({
-        ...what,
+      const { does, isDirectory, isReplaced } = call;
+      const order = {
+        does,
+        isDirectory,
         folder: [...bytesOfPath(this.mounted.path + below)],
-        name: [...bytesOfName(change.name)],
-      });
+        name: [...bytesOfName(name)],
+      };
+      const current: Current = this.#current = { ...change, ...call };
+      if (!isReplaced) await process.run(order);
+      // The removal needs a lookup, and a program may put the new file into the kernel's cache at any moment.
+      for (let tries = 0; isReplaced && !current.isFaked && tries < TRIES_MAX; tries++) {
+        await this.fs.device.invalidateEntry(dir.id, name, false);
+        await process.run(order);
+      }
     }
   }
 
-  async #whatHappened(
-    { dir, name, before, isOfName, isNew }: Changed,
-  ): Promise<Pick<Order, "does" | "isDirectory">[]> {
-    const { server, device } = this.fs;
+  async #whatHappened(change: Changed): Promise<Call[]> {
+    const { dir, name, before, isOfName, isNew, reported } = change;
     if (!isOfName) return [{ does: "modify", isDirectory: false }];
+    const known = reported ? reported.known : before && fileOf(before.attr.qid);
+    let found = reported?.found;
     try {
-      const { path, type } = server.qid(await server.walk(dir.node, name, UNINTERRUPTED));
-      const does = isNew || path !== before?.attr.qid.path ? "create" : "modify";
-      return [{ does, isDirectory: (type & Qt.DIR) !== 0 }];
+      if (!reported) {
+        found = fileOf(this.fs.server.qid(await this.fs.server.walk(dir.node, name, UNINTERRUPTED)));
+      }
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.ENOENT) return [];
-      if (before && dir.children?.get(name) === before) await device.invalidateEntry(dir.id, name, false);
-      const isDirectory = before?.isDirectory ?? false;
-      return (isNew ? ["create", "remove"] as const : ["remove"] as const).map((does) => ({
-        does,
-        isDirectory,
-      }));
     }
+    const isSame = found?.file === known?.file;
+    const made: Call = { does: "create", isDirectory: (found ?? known)?.isDirectory ?? false };
+    if (found && isSame) return [isNew ? made : { ...made, does: "modify" }];
+    // A program that watches a replaced file itself, and not its directory, must hear that the file has gone.
+    const isWatched = await this.#isWatchedFile(before, found);
+    if (found && !isWatched) return [made];
+    if (before && dir.children?.get(name) === before) {
+      await this.fs.device.invalidateEntry(dir.id, name, false);
+    }
+    const removed: Call = { does: "remove", isDirectory: known?.isDirectory ?? false, isWatched };
+    if (found) return [{ ...removed, isReplaced: true }, made];
+    return isNew ? [made, removed] : [removed];
+  }
+
+  async #isWatchedFile(inode: Inode | undefined, successor: WatchedFile | undefined): Promise<boolean> {
+    if (!inode || inode.isDirectory || inode.attr.qid.path === successor?.file) return false;
+    this.#watched ??= watchedInodes(this.mounted.device);
+    return (await this.#watched).has(Number(inode.attr.qid.path));
   }
 
   readonly #answer: Operation = async (request, inode): Promise<Reply | void> => {
@@ -182,7 +259,7 @@ export class Replay {
         return await this.#lookup(inode, request.name(), request);
       case Opcode.SETATTR: {
         const attr = await this.fs.getattr(inode, undefined, request);
-        return (out) => this.fs.putAttr(out.put(abi.attr_out, {}), attr);
+        return (out) => this.fs.putAttr(out.put(abi.attr_out, {}), attr, inode);
       }
       case Opcode.MKDIR:
       case Opcode.MKNOD:
@@ -199,20 +276,35 @@ export class Replay {
   #lookup(dir: Inode, name: string, request: Request): Reply | Promise<Reply> {
     const current = this.#current!;
     const known = dir.children?.get(name);
+    const mayRemove = known === undefined || known === current.before || current.isReplaced;
     const isFaked = dir === current.dir && name === current.name &&
-      (current.does === "create"
-        ? !current.isMade
-        : current.does === "remove" && (known === undefined || known === current.before));
+      (current.does === "create" ? !current.isMade : current.does === "remove" && mayRemove);
     if (!isFaked) return this.fs.lookup(dir, name, request);
     current.isFaked = true;
-    if (current.does === "remove") return this.#phantom();
+    if (current.does === "remove") return this.#removedFile() ?? this.#phantom();
     throw new NineError("ENOENT", "The file is about to be made");
+  }
+
+  /** The kernel's own inode of the file that is gone, so that the watchers of that file get events too. */
+  #removedFile(): Reply | undefined {
+    const { dir, name, before, isWatched } = this.#current!;
+    if (!before || !isWatched || !this.fs.inodes.has(before)) return undefined;
+    // The kernel would take a file that is open, or has another name, for deleted.
+    const hasOtherName = before.dentries.some((one) => one.dir !== dir || one.name !== name);
+    if (before.opens.length > 0 || hasOtherName) return undefined;
+    this.fs.lengths.told(before, before.attr.size);
+    before.lookups++;
+    return (out) => this.fs.putAttr(out.put(abi.entry_out, { nodeid: before.id }), before.attr, before);
   }
 
   /** An entry that has already expired, so the next use of its name looks it up again. */
   #phantom(): Reply {
     const { dir, isDirectory } = this.#current!;
     const attr = { ...dir.attr, mode: isDirectory ? S.IFDIR : S.IFIFO, nlink: 1 };
-    return (out) => this.fs.putAttr(out.put(abi.entry_out, { nodeid: this.#nextPhantom++ }), attr);
+    return (out) => this.fs.putAttr(out.put(abi.entry_out, { nodeid: this.#nextPhantom++ }), attr, dir);
   }
+}
+
+function fileOf({ path, type }: Qid): WatchedFile {
+  return { file: Number(path), isDirectory: (type & Qt.DIR) !== 0, stamp: "" };
 }

@@ -21,7 +21,7 @@ export interface MountPoint {
   readonly source: string;
   /** Whether other users may enter the mount. */
   readonly allowOther: boolean;
-  /** Whether the server checks the mounting user's permissions, and may grant more than the bits show. */
+  /** Whether the server or the daemon checks the mounting user's permissions, and may grant more than the bits show. */
   readonly serverChecksAccess?: boolean;
   readonly readOnly: boolean;
   /** The path of fusermount3. Root does without. */

@@ -43,8 +43,8 @@ export function attributeOperations(fs: FileSystem, isAway?: () => boolean): Ope
   }
 
   /** Attributes that the kernel must not keep. */
-  function uncached(attr: Attr): Reply {
-    return (out) => fs.putAttr(out.put(abi.attr_out, {}), attr);
+  function uncached(inode: Inode, attr: Attr): Reply {
+    return (out) => fs.putAttr(out.put(abi.attr_out, {}), attr, inode);
   }
 
   async function getattr(request: Request, inode: Inode, file: OpenFile | undefined): Promise<Reply> {
@@ -56,7 +56,7 @@ export function attributeOperations(fs: FileSystem, isAway?: () => boolean): Ope
     if (fs.isNode && isStream(attr) && request.header.opcode === Opcode.GETATTR) {
       inode.attr = attr;
       inode.lengthMin = 0;
-      return uncached(await attrForCaller(fs, inode, attr, request));
+      return uncached(inode, await attrForCaller(fs, inode, attr, request));
     }
     if (request.header.opcode === Opcode.GETATTR) await fs.lengths.admit(inode, attr.size);
     return attrReply(inode, attr, epoch);
@@ -67,7 +67,7 @@ export function attributeOperations(fs: FileSystem, isAway?: () => boolean): Ope
     inode.attr = attr;
     fs.lengths.told(inode, attr.size);
     return (out) =>
-      fs.putAttr(out.put(abi.attr_out, { attr_valid: fs.cache.lease(inode, epoch).attr }), attr);
+      fs.putAttr(out.put(abi.attr_out, { attr_valid: fs.cache.lease(inode, epoch).attr }), attr, inode);
   }
 
   function getxattr(request: Request, inode: Inode, name: string): Promise<Uint8Array> {
@@ -109,7 +109,7 @@ export function attributeOperations(fs: FileSystem, isAway?: () => boolean): Ope
   return {
     GETATTR(request, inode) {
       const { getattr_flags, fh } = request.take(abi.getattr_in);
-      if (inode.fixed) return uncached(inode.fixed);
+      if (inode.fixed) return uncached(inode, inode.fixed);
       if (fs.cache.isRecent(inode) && fs.lengths.isSafe(inode, inode.attr.size)) {
         return attrReply(inode, inode.attr, fs.cache.epoch);
       }
@@ -118,11 +118,11 @@ export function attributeOperations(fs: FileSystem, isAway?: () => boolean): Ope
       const size = file?.created?.bytes?.length;
       if (size !== undefined && fs.lengths.isSafe(inode, size)) {
         fs.lengths.told(inode, size);
-        return (out) => fs.putAttr(out.put(abi.attr_out, {}), { ...inode.attr, size });
+        return (out) => fs.putAttr(out.put(abi.attr_out, {}), { ...inode.attr, size }, inode);
       }
       const ask = () => getattr(request, inode, file);
       // A mount of a single file must not give an outdated length, at which reads would end.
-      return inode.isDirectory ? askOr(inode, ask, () => uncached(inode.attr)) : ask();
+      return inode.isDirectory ? askOr(inode, ask, () => uncached(inode, inode.attr)) : ask();
     },
     async SETATTR(request, inode) {
       const wanted = request.take(abi.setattr_in);

@@ -36,7 +36,10 @@ interface Listing {
 }
 
 /** Listings. Each is read whole at its start, so that it outlasts connections. */
-export function directoryOperations(fs: FileSystem): Operations {
+export function directoryOperations(
+  fs: FileSystem,
+  onListed: (dir: Inode, entries: readonly Listed[]) => void,
+): Operations {
   const { server } = fs;
   const listings = new Handles<Listing>();
   const slots = new Slots(LOOKUPS_MAX);
@@ -67,6 +70,7 @@ export function directoryOperations(fs: FileSystem): Operations {
         const page: Entry[] = await server.list(node, handle, cookie, PAGE_ENTRIES, false, call);
         if (page.length === 0) {
           record?.(fs.cache.isReportedAtOnce(dir) ? entries : undefined);
+          onListed(dir, entries);
           return sortByOffset(entries);
         }
         // Outputs come and go without a change of their directory.

@@ -84,6 +84,7 @@ export function nameOperations(
   async function takingAway(dir: Inode, name: string, change: () => Promise<void>): Promise<void> {
     const { epoch } = fs.cache;
     fs.cache.changing(dir);
+    fs.cache.onOwnChange(dir, name);
     await change();
     if (epoch === fs.cache.epoch) fs.cache.names.delete(dir, name);
   }

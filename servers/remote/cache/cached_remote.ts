@@ -31,6 +31,8 @@ type Server = Remote["server"];
 
 export interface CachedRemote extends Omit<Remote, "server"> {
   readonly server: CachedServer;
+  /** The other node has reported a change by another way, so the cache must get the news before it answers again. */
+  outdateCache(): void;
 }
 
 export interface CachedRemoteOptions extends RemoteOptions {
@@ -57,7 +59,10 @@ export function cachedRemote(connect: Connect, options: CachedRemoteOptions): Ca
   files.locked = new LockedFiles(files.handles, tree.address);
   const lookups = new Lookups(plain, files.requester, options.clock ?? WALL_CLOCK, options.onDoubt);
   const server: Server = { ...plain, ...metadata(lookups), ...contents(lookups, files), ...changes(lookups) };
-  return Object.assign(tree, { server: withStaleAnswers(server, lookups, files) });
+  return Object.assign(tree, {
+    server: withStaleAnswers(server, lookups, files),
+    outdateCache: () => lookups.leasesOf()?.expectNews(),
+  });
 }
 
 function metadata(lookups: Lookups): Partial<Server> {

@@ -1,3 +1,4 @@
+import { WATCH_PATH } from "../../../9p/watches/mod.ts";
 import type { ChangeEvent, View } from "../../../namespace/mod.ts";
 import { Errno, errnoName, errnoOf, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import { eventInScopes } from "../../../policies/mod.ts";
@@ -26,7 +27,7 @@ export const log = declareService({
   paths: { log: { kind: "blocking", isReserved: true } },
   keys: { audit: KEYS.audit },
   home: ["audit.d"],
-  async start({ namespace, owned, call, audit, paths }): Promise<LogService> {
+  async start({ namespace, owned, call, audit, paths, servers }): Promise<LogService> {
     const changed: LogService["changed"] = new Subscribers();
     const watched: LogService["watched"] = new Subscribers();
     const mounted: LogService["mounted"] = new Subscribers();
@@ -37,6 +38,7 @@ export const log = declareService({
     function tell(event: ChangeEvent, view: View): void {
       // Exchanges change no file by what is written to them.
       if (event.path.startsWith("/sync/")) return;
+      if (event.path === WATCH_PATH) return;
       // Nor does a search, and others need not hear of it.
       if (event.path === "/search/query" && paths.isControl("search")) return;
       logs.event(event, view);
@@ -54,6 +56,10 @@ export const log = declareService({
           stop();
           if (--mounts === 0) mounted.emit(false);
         };
+      },
+      async watches(call, send) {
+        const { DirectoryWatches } = await import("../../../mesh/remote_trees/events/mod.ts");
+        return new DirectoryWatches(namespace, servers, call, send);
       },
       onWatched(isWatched) {
         unlisten?.();

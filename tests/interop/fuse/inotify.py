@@ -22,7 +22,9 @@ def expect(*wanted):
             data = data[16 + length :]
 
 
-write("old", "never looked at through the watched mount")
+# A file that another node changed just before the watch began may raise an event, so the caller may make it earlier.
+if not os.path.exists("old"):
+    write("old", "never looked at through the watched mount")
 libc = ctypes.CDLL(None)
 fd = libc.inotify_init()
 assert libc.inotify_add_watch(fd, watched.encode(), MODIFY | CREATE | DELETE) >= 0

@@ -1,0 +1,122 @@
+/** A day's work in a mount of another node's folder: watchers, groups, build folders and outputs. */
+import assert from "node:assert/strict";
+import { rigMissing, sh, startLux9 } from "../interop/fuse/rig.ts";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { until } from "../support/slowness.ts";
+import { Lab } from "./lab.ts";
+import { networkMissing } from "./network.ts";
+
+const WAIT_MS = 60_000;
+const INOTIFY = new URL("../interop/fuse/inotify.py", import.meta.url).pathname;
+
+interopTest(
+  "a mount of NODE:PATH behaves like a disk",
+  rigMissing("python3") ?? await networkMissing({}),
+  async (t) => {
+    await using stack = new AsyncDisposableStack();
+    const top = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
+    const served = `${top}/served`;
+    const far = `${top}/far`;
+    await sh('mkdir -p "$1"/served/plain "$1"/served/stale "$1"/served/away "$1"/build/target', top);
+    for (const name of ["plain", "stale"]) await Deno.writeTextFile(`${served}/${name}/old`, "");
+    const lab = stack.use(await Lab.start(["alpha", "beta"]));
+    const [alpha, beta] = lab.nodes;
+    await alpha.run("mesh", "init", "lab", "--name", "alpha");
+    await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
+    await lab.allMeet(WAIT_MS);
+    await alpha.run("serve", served, "/project", "--allow", "beta", "--write");
+    const mount = async (...words: string[]) =>
+      stack.use(await startLux9(["mount", "-f", "--home", beta.home, ...words], "is mounted"));
+    await mount("alpha:/project", far);
+
+    await t.step("watchers hear of the other node's changes", async () => {
+      await sh('exec python3 "$@"', INOTIFY, `${far}/plain`, `${served}/plain`);
+      await Deno.mkdir(`${top}/tree`);
+      await mount("--allow-stale", `${top}/tree`);
+      await sh('exec python3 "$@"', INOTIFY, `${top}/tree/n/alpha/project/stale`, `${served}/stale`);
+    });
+
+    await t.step("watchers hear of what they missed, and of a file's replacement", async () => {
+      await sh('cd "$1" && touch changed removed saved', `${served}/away`);
+      const heard = new Set<string>();
+      const watch = (path: string, prefix: string) => {
+        const watcher = Deno.watchFs(path, { recursive: false });
+        (async () => {
+          for await (const { kind, paths } of watcher) {
+            heard.add(`${prefix}${kind} ${paths[0].split("/").at(-1)}`);
+          }
+        })();
+        return watcher;
+      };
+      const hears = (...lines: string[]) =>
+        until(lines.join(), () => lines.every((one) => heard.has(one)), WAIT_MS);
+      using _folder = watch(`${far}/away`, "");
+      // The second event comes after those for the files that are just older than the watch.
+      for (const name of ["first", "second"]) {
+        await Deno.writeTextFile(`${served}/away/${name}`, "");
+        await until("the watch is in force", () => [...heard].some((line) => line.endsWith(name)), WAIT_MS);
+      }
+      await alpha.stop();
+      heard.clear();
+      await sh('cd "$1" && echo 1 >>changed && rm removed && touch made', `${served}/away`);
+      await alpha.start();
+      await hears("modify changed", "remove removed", "create made");
+      assert.deepEqual([...heard].filter((line) => /(modify|create) saved/.test(line)), []);
+
+      await Deno.stat(`${far}/away/saved`);
+      using _file = watch(`${far}/away/saved`, "file ");
+      await sh('cd "$1" && echo 1 >draft && mv draft saved', `${served}/away`);
+      await hears("file remove saved");
+    });
+
+    await t.step("a new watcher does not hear of what this mount changed before it began", async () => {
+      await sh('mkdir "$1"/loop && touch "$1"/loop/stale', served);
+      await sh('cd "$1"/loop && ls && rm stale && echo 1 >output && touch draft && mv draft renamed', far);
+      using watcher = Deno.watchFs(`${far}/loop`, { recursive: false });
+      const events = watcher[Symbol.asyncIterator]();
+      const heard = new Set<string>();
+      for (const name of ["first", "second"]) {
+        await Deno.writeTextFile(`${served}/loop/${name}`, "");
+        while (!heard.has(name)) heard.add((await events.next()).value.paths[0].split("/").at(-1));
+      }
+      assert.deepEqual(["stale", "output", "renamed"].filter((name) => heard.has(name)), []);
+    });
+
+    await t.step({
+      name: "groups stay",
+      ignore: Deno.uid() !== 0,
+      async fn() {
+        await sh('cd "$1" && echo 80 >app.conf && chgrp 1 app.conf', served);
+        await sh('cd "$1" && sed -i s/80/81/ app.conf', far);
+        assert.equal((await Deno.stat(`${served}/app.conf`)).gid, 1);
+        for (const gid of [4711, 0]) {
+          await Deno.chown(`${far}/app.conf`, null, gid);
+          for (const folder of [served, far]) assert.equal((await Deno.stat(`${folder}/app.conf`)).gid, gid);
+        }
+      },
+    });
+
+    await t.step("a bind keeps a build folder on this disk, and the folder can be removed", async () => {
+      await beta.run("serve", `${top}/build`, "/build");
+      await beta.run("bind", "/build/target", "/n/alpha/project/target");
+      await sh('cd "$1" && mkdir target/debug && ls | grep -qx target', far);
+      assert.ok((await Deno.stat(`${top}/build/target/debug`)).isDirectory);
+      await Deno.symlink(Deno.execPath(), `${far}/target/python`);
+      assert.equal(await Deno.readLink(`${far}/target/python`), Deno.execPath());
+      await assert.rejects(Deno.remove(`${far}/target`), /not empty/);
+      await sh('cd "$1" && rm -r target && test ! -e target/debug && touch target/again', far);
+      await Deno.stat(`${top}/build/target/again`);
+      await assert.rejects(Deno.stat(`${served}/target`), Deno.errors.NotFound);
+    });
+
+    await t.step("an output that only the other node can compute names the remedy", async () => {
+      await Deno.writeTextFile(`${served}/theirs.json.fn`, "from: away/made\npipe: theirs\n");
+      await Deno.writeTextFile(`${served}/hidden.json.fn`, "from: /private/t.csv\npipe: csv2json\n");
+      await assert.rejects(Deno.readFile(`${far}/theirs.json`), Deno.errors.PermissionDenied);
+      const said = async (name: string) => (await beta.try("cat", `/n/alpha/project/${name}`)).err;
+      assert.match(await said("theirs.json"), /run on alpha: lux9 mesh allow beta \/project --compute/);
+      assert.match(await said("hidden.json"), /run on alpha: lux9 mesh allow beta \/private/);
+      assert.match(await alpha.run("serve", served, "/project", "--allow", "beta", "--compute"), /compute/);
+    });
+  },
+);
