@@ -12,6 +12,8 @@ export interface MemberLine {
   readonly executable?: boolean;
   readonly key?: string;
   readonly at?: number;
+  /** Of a directory: another run lists its members, with this line's key. */
+  readonly unlisted?: boolean;
 }
 
 export type Line = MemberLine | { readonly block: string };
@@ -22,6 +24,7 @@ const isText = (value: unknown) => typeof value === "string" && value.length <= 
 const TEXT: Rule = [isText, `a text of up to ${TEXT_CHARS_MAX} characters`];
 const KEY: Rule = [(value) => isText(value) && !(value as string).includes("\0"), `${TEXT[1]}, without NUL`];
 const COUNT: Rule = [(value) => Number.isSafeInteger(value) && value as number >= 0, "a whole number from 0"];
+const FLAG: Rule = [(value) => typeof value === "boolean", "true or false"];
 const TYPES: readonly unknown[] = ["file", "directory", "symlink", "hardlink"];
 
 const RULES = new Map<string, Rule>([
@@ -30,7 +33,8 @@ const RULES = new Map<string, Rule>([
   ["target", TEXT],
   ["size", COUNT],
   ["mtime", [Number.isFinite, "a number of seconds"]],
-  ["executable", [(value) => typeof value === "boolean", "true or false"]],
+  ["executable", FLAG],
+  ["unlisted", FLAG],
   ["key", KEY],
   ["at", COUNT],
   ["block", KEY],

@@ -52,6 +52,7 @@ export class Listing {
   readonly #table: NameTable;
   /** In the order of their lines. */
   readonly #blocks: { readonly offset: number; readonly key: string }[] = [];
+  #hasUnlisted = false;
 
   private constructor(bytes: Uint8Array) {
     this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -91,6 +92,17 @@ export class Listing {
     let at = ROOT;
     for (const name of names) if ((at = this.#table.find(at, name)) === 0) return undefined;
     return at;
+  }
+
+  /** The first directory on the way to these names whose members another run lists: its key, and how many names lead to it. */
+  unlistedOnWay(names: readonly string[]): { key: string; count: number } | undefined {
+    let at = ROOT;
+    for (let count = 1; this.#hasUnlisted && count < names.length; count++) {
+      if ((at = this.#table.find(at, names[count - 1])) === 0) return undefined;
+      const offset = this.#table.value(at, LINE) - 1;
+      const line = offset < 0 ? undefined : this.#lineAt(offset);
+      if (line?.unlisted && line.type === "directory") return { key: line.key ?? "", count };
+    }
   }
 
   /** The member of a directory that was listed after `previous`, or its first for 0; 0 if there is none. */
@@ -135,6 +147,7 @@ export class Listing {
     const table = this.#table;
     const names = namesOf(path);
     const isDirectory = type === "directory";
+    this.#hasUnlisted ||= line.unlisted === true;
     if (names.length === 0) return isDirectory ? undefined : this.#note(path, "has no name, and is left out");
     if (names.length > DEPTH_MAX) {
       return this.#note(path, `is more than ${DEPTH_MAX} levels deep, and is left out`);

@@ -18,7 +18,7 @@ import type { Sources } from "../sources.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
 import type { Block } from "./last_block.ts";
 import { openedInput, rangeInput } from "./range_input.ts";
-import type { Listed, OpenTree, OutputTree } from "./tree.ts";
+import { covers, type Listed, type OpenTree, type OutputTree } from "./tree.ts";
 import { withZipCrc } from "./zip_crc.ts";
 
 /** A file, link or directory of a tree. It is known by its names, and so outlives changes of the tree's input. */
@@ -44,16 +44,16 @@ export class MemberOutput extends Output {
   /** The top directory shows without a listing, so that a bad archive does not fail `ls -l` of its folder. */
   override look(call: RequestContext): MaybePromise<ComputedStat> {
     if (this.names.length === 0) return { size: 0, version: 0, mtimeSec: undefined };
-    return then(this.tree.listed(call), (listed) => {
+    return then(this.tree.listed(this.names, call), (listed) => {
       const member = this.#memberOf(listed);
       return lookOf(member, listed) ?? then(super.look(call), (stat) => withListed(stat, member, listed));
     });
   }
 
   walk(name: string, call: RequestContext): MaybePromise<Output> {
-    return then(this.tree.listed(call), ({ listing, rest }) => {
-      const names = [...this.names, name];
-      const number = listing.find(names);
+    const names = [...this.names, name];
+    return then(this.tree.listed(names, call), ({ listing, top, rest }) => {
+      const number = listing.find(names.slice(top.length));
       if (number === undefined) {
         throw new NineError("ENOENT", `${this.path} has no member ${JSON.stringify(name)}`);
       }
@@ -65,7 +65,8 @@ export class MemberOutput extends Output {
 
   /** They stay as they are now, whatever becomes of the input. */
   members(call: RequestContext): Promise<Members> {
-    return this.tree.use(call, (listed) => {
+    // Any name in it leads to the listing that has them all.
+    return this.tree.use([...this.names, ""], call, (listed) => {
       const { listing, rest, isRestTree } = listed;
       const directory = this.#numberIn(listed);
       return (cookie, max) => {
@@ -89,11 +90,11 @@ export class MemberOutput extends Output {
 
   /** Its line of the listing. */
   member(call: RequestContext): MaybePromise<Member> {
-    return then(this.tree.listed(call), (listed) => this.#memberOf(listed));
+    return then(this.tree.listed(this.names, call), (listed) => this.#memberOf(listed));
   }
 
   readlink(call: RequestContext): MaybePromise<string> {
-    return then(this.tree.listed(call), (listed) => this.#memberOf(listed).target ?? "");
+    return then(this.tree.listed(this.names, call), (listed) => this.#memberOf(listed).target ?? "");
   }
 
   override open(call: RequestContext): MaybePromise<Opened> {
@@ -103,6 +104,7 @@ export class MemberOutput extends Output {
   }
 
   #openIn({ listed, key, bytes }: Block): Opened | undefined {
+    if (!covers(listed, this.names)) return undefined;
     const member = this.#memberOf(listed);
     if (member.block !== key || member.at! + member.size! > bytes.length) return undefined;
     const stat = lookOf(member, listed)!;
@@ -117,7 +119,7 @@ export class MemberOutput extends Output {
   }
 
   #open(call: RequestContext): Promise<Opened> {
-    return this.tree.use(call, async (open, asking) => {
+    return this.tree.use(this.names, call, async (open, asking) => {
       const member = this.#memberOf(open);
       const stat = lookOf(member, open);
       if (member.at !== undefined) return openedInput((await this.#range(open, asking, call, true))!, stat!);
@@ -143,7 +145,7 @@ export class MemberOutput extends Output {
 
   override async addTo(request: Request, path: string): Promise<boolean> {
     const { inputs, asking, call, start } = request;
-    const open = await this.tree.open(asking, call, start);
+    const open = await this.tree.open(this.names, asking, call, start);
     if (!open) return false;
     if (this.#memberOf(open).at === undefined) return await super.addTo(request, path);
     try {
@@ -162,7 +164,7 @@ export class MemberOutput extends Output {
   /** The top directory has the notes of the listing. */
   override async notes(call: RequestContext): Promise<readonly string[]> {
     if (this.names.length > 0) return this.type === "file" ? await super.notes(call) : [];
-    return await this.tree.use(call, ({ evaluations, listing, stage }) => [
+    return await this.tree.use(this.names, call, ({ evaluations, listing, stage }) => [
       ...evaluations.flatMap(({ notes }) => notes),
       ...listing.notes.map((note) => `${stage.name}: ${note}`),
     ]);
@@ -172,7 +174,7 @@ export class MemberOutput extends Output {
     const { path } = this;
     let open: OpenTree;
     try {
-      open = await this.tree.use(call, (open, asking) => {
+      open = await this.tree.use(this.names, call, (open, asking) => {
         making?.askings.push(asking);
         return open;
       });
@@ -201,7 +203,7 @@ export class MemberOutput extends Output {
 
   /** The run for the member or, if it lies in a block, for that block. */
   protected async begin({ asking, call, start }: Request): Promise<Evaluation | undefined> {
-    const open = await this.tree.open(asking, call, start);
+    const open = await this.tree.open(this.names, asking, call, start);
     if (!open) return undefined;
     const member = this.#memberOf(open);
     if (member.type !== "file") throw new NineError("EISDIR", `${this.path} is a ${member.type}, not a file`);
@@ -245,8 +247,8 @@ export class MemberOutput extends Output {
     }
   }
 
-  #numberIn({ listing }: Listed): number {
-    const number = listing.find(this.names);
+  #numberIn({ listing, top }: Listed): number {
+    const number = listing.find(this.names.slice(top.length));
     if (number === undefined) {
       throw new NineError("ENOENT", `${this.path} is gone: its tree's input has changed`);
     }

@@ -31,6 +31,8 @@ const RECENT_INPUTS_MAX = 8;
 /** The names and attributes of a tree, for one state of its inputs. */
 export interface Listed {
   readonly listing: Listing;
+  /** The names of the directory that `listing` is of. A large tree has several listings. */
+  readonly top: readonly string[];
   /** For the members' qids. */
   readonly version: number;
   /** Of the inputs, in seconds since 1970. */
@@ -72,30 +74,31 @@ export class OutputTree {
     this.lastBlock = new LastBlock(source);
   }
 
-  /** As the inputs are now. At once, if this user has just asked. */
-  listed(call: RequestContext): MaybePromise<Listed> {
+  /** The listing that has these names, as the inputs are now. At once, if this user has just asked. */
+  listed(names: readonly string[], call: RequestContext): MaybePromise<Listed> {
     const recent = this.#recent;
     const listed = recent?.user === call.user && performance.now() < recent.untilMs && recent.listed.deref();
-    if (!listed) return this.#list(call);
-    return then(areCurrent(recent.stored, call), (areSame) => areSame ? listed : this.#list(call));
+    const list = () => this.use(names, call, (open) => open);
+    if (!listed || !covers(listed, names)) return list();
+    return then(areCurrent(recent.stored, call), (areSame) => areSame ? listed : list());
   }
 
-  #list(call: RequestContext): Promise<Listed> {
-    return this.use(call, (open) => open);
-  }
-
-  /** Opens the tree for one operation, which may be a step of a recipe's search for its inputs. */
-  async use<T>(call: RequestContext, act: (open: OpenTree, asking: Asking) => MaybePromise<T>): Promise<T> {
+  /** Opens the tree for one operation on these names, which may be a step of a recipe's search for its inputs. */
+  async use<T>(
+    names: readonly string[],
+    call: RequestContext,
+    act: (open: OpenTree, asking: Asking) => MaybePromise<T>,
+  ): Promise<T> {
     const outer = Asking.of(call);
     if (outer) {
-      const open = await this.open(outer.asking, call, outer.start).catch((thrown) => {
+      const open = await this.open(names, outer.asking, call, outer.start).catch((thrown) => {
         throw thrown instanceof ModuleFailure ? thrown.ofInput(this.source.path) : thrown;
       });
       if (!open) throw NOT_LISTED;
       return await act(open, outer.asking);
     }
     return await this.source.ask(async (asking) => {
-      const open = (await this.open(asking, call, true))!;
+      const open = (await this.open(names, asking, call, true))!;
       const stored = [...asking.shared.stored];
       const recent = {
         user: call.user,
@@ -108,8 +111,38 @@ export class OutputTree {
     });
   }
 
-  /** It stays open until `asking` ends. With `start` false, undefined unless the listing is in the cache. */
-  async open(asking: Asking, call: RequestContext, start: boolean): Promise<OpenTree | undefined> {
+  /** It stays open until `asking` ends. With `start` false, undefined unless the listings on the way are in the cache. */
+  async open(
+    names: readonly string[],
+    asking: Asking,
+    call: RequestContext,
+    start: boolean,
+  ): Promise<OpenTree | undefined> {
+    let open = await this.#openTop(asking, call, start);
+    for (let next; open && (next = open.listing.unlistedOnWay(names.slice(open.top.length)));) {
+      const listing = await this.#listBelow(open, next.key, call, start);
+      open = listing && { ...open, listing, top: names.slice(0, open.top.length + next.count) };
+    }
+    return open;
+  }
+
+  async #listBelow(
+    { stage, inputs }: OpenTree,
+    key: string,
+    call: RequestContext,
+    start: boolean,
+  ): Promise<Listing | undefined> {
+    const { path, outputs: { trees, options: { compute } } } = this.source;
+    const tree = { env: [...LIST, ["LUX9_KEY", key] as const], bytesMax: LISTING_BYTES_MAX };
+    const evaluation = await compute.evaluate(path, [{ ...stage, tree }], inputs, call, start);
+    try {
+      return evaluation && await trees.listingOf(await evaluation.result(call.signal));
+    } finally {
+      evaluation?.release();
+    }
+  }
+
+  async #openTop(asking: Asking, call: RequestContext, start: boolean): Promise<OpenTree | undefined> {
     const { source } = this;
     const known = asking.shared.trees.get(source.id);
     if (known) return known;
@@ -175,6 +208,7 @@ export class OutputTree {
       };
       return opened = {
         listing,
+        top: [],
         ...state,
         readers: evaluations[0].readers & readers,
         changedMs: source.outputs.times.changedMs(source.path, state),
@@ -190,6 +224,12 @@ export class OutputTree {
       if (!opened) inputs.release();
     }
   }
+}
+
+/** Whether a member of these names would be in that listing. */
+export function covers({ listing, top }: Listed, names: readonly string[]): boolean {
+  return (top.length === 0 || names.length > top.length) && top.every((name, i) => name === names[i]) &&
+    !listing.unlistedOnWay(names.slice(top.length));
 }
 
 function areCurrent(inputs: readonly Input[], call: RequestContext, index = 0): MaybePromise<boolean> {

@@ -1,5 +1,6 @@
 //! Shows a JSON document as a folder: objects and arrays are directories, and other values are files, as `jq -r` prints
 //! them. A key is `START END DECODED`: the value's byte range in the input or, if DECODED is 1, in its decoded text.
+//! A large value is listed one level at a time: each of its directories has a key, with which the node asks for its members.
 
 #[path = "../../inverse/edit.rs"]
 mod edit;
@@ -21,12 +22,22 @@ use values::{children, contents};
 
 /// Each level parses its part of the text again.
 const DEPTH_MAX: usize = 128;
+/// A value of up to this size is listed with all its levels, which spares the node a run for each.
+const WHOLE_BYTES_MAX: usize = 1 << 20;
+/// The node's limit for one listing.
+const MEMBERS_MAX: usize = 2_000_000;
 
 fn main() -> ExitCode {
     tree::run(&["encoding"], list, read)
 }
 
 fn list(parameters: &Parameters, input: &mut File, output: &mut Output) -> Result<(), Failure> {
+    if let Ok(key) = std::env::var("LUX9_KEY") {
+        let [start, end, decoded] = Wanted { path: String::new(), key }.numbers()?;
+        let text = part(parameters, input, [start, end, decoded])?;
+        let members = children(&text)?.unwrap_or_default();
+        return Listing { text: &text, start, is_decoded: decoded == 1, output }.add("", members, 1);
+    }
     let mut bytes = read_all(input)?;
     let is_named = parameters.text("encoding").is_some_and(|name| name != "auto");
     let is_decoded = is_named || bytes.contains(&0) || str::from_utf8(&bytes).is_err();
@@ -45,11 +56,13 @@ fn list(parameters: &Parameters, input: &mut File, output: &mut Output) -> Resul
         // JSON Lines.
         ref values => values.iter().enumerate().map(|(i, value)| (i.to_string(), *value)).collect(),
     };
-    Listing { text, is_decoded, output }.add("", top, 1)
+    Listing { text, start: 0, is_decoded, output }.add("", top, 1)
 }
 
 struct Listing<'a> {
     text: &'a str,
+    /// Where `text` begins in the document.
+    start: u64,
     is_decoded: bool,
     output: &'a mut Output,
 }
@@ -61,18 +74,32 @@ impl Listing<'_> {
                 "The JSON document is nested more than {DEPTH_MAX} levels deep"
             )));
         }
+        if members.len() > MEMBERS_MAX {
+            return Err(Failure::input(format!(
+                "An array or object has {} members, and a folder can have {MEMBERS_MAX}: use jq",
+                members.len()
+            )));
+        }
         // Of two equal keys the last counts, as in jq.
         let last: HashMap<&str, usize> =
             members.iter().enumerate().map(|(i, (key, _))| (&key[..], i)).collect();
         for (_, (key, value)) in members.iter().enumerate().filter(|(i, (key, _))| last[&key[..]] == *i) {
             let (path, value) = (&format!("{folder}{}", file_name(key)), value.get());
+            let start = self.start + (value.as_ptr().addr() - self.text.as_ptr().addr()) as u64;
+            let key = &format!("{start} {} {}", start + value.len() as u64, u8::from(self.is_decoded));
+            if self.text.len() > WHOLE_BYTES_MAX && value.starts_with(['{', '[']) {
+                let path = serde_json::to_string(path).map_err(Failure::input)?;
+                writeln!(
+                    self.output,
+                    r#"{{"path":{path},"type":"directory","unlisted":true,"key":"{key}"}}"#
+                )?;
+                continue;
+            }
             if let Some(inner) = children(value)? {
                 Member { path, kind: Kind::Directory, ..Member::default() }.write(self.output)?;
                 self.add(&format!("{path}/"), inner, depth + 1)?;
                 continue;
             }
-            let start = value.as_ptr().addr() - self.text.as_ptr().addr();
-            let key = &format!("{start} {} {}", start + value.len(), u8::from(self.is_decoded));
             let size = Some(contents(value)?.len() as u64);
             Member { path, size, key, ..Member::default() }.write(self.output)?;
         }
@@ -89,7 +116,15 @@ fn read(
     if let Some(edit) = edit::Edit::asked()? {
         return inverse::save(parameters, &edit, input, wanted, output);
     }
-    let [start, end, decoded] = wanted.numbers()?;
+    Ok(output.write_all(contents(&part(parameters, input, wanted.numbers()?)?)?.as_bytes())?)
+}
+
+/// The text that a key stands for.
+fn part(
+    parameters: &Parameters,
+    input: &mut File,
+    [start, end, decoded]: [u64; 3],
+) -> Result<String, Failure> {
     let value = if decoded == 1 {
         read_text(parameters, input)?.get(start as usize..end as usize).unwrap_or_default().to_vec()
     } else {
@@ -98,7 +133,7 @@ fn read(
         input.take(end.saturating_sub(start)).read_to_end(&mut value)?;
         value
     };
-    Ok(output.write_all(contents(&String::from_utf8_lossy(&value))?.as_bytes())?)
+    String::from_utf8(value).map_err(Failure::input)
 }
 
 fn not_json(text: &str, error: &serde_json::Error) -> Failure {
