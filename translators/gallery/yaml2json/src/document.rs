@@ -10,7 +10,7 @@ use saphyr_parser::{Event, Parser, ScalarStyle, Span, StrInput, Tag};
 use crate::scalar::{Notes, resolve};
 
 /// JSON that is nested deeper could not be read by the other modules.
-const DEPTH_MAX: usize = 127;
+pub const DEPTH_MAX: usize = 127;
 /// Nine levels of nine aliases each are gigabytes. All aliases together may stand for this much memory.
 const ALIASED_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// About what a value takes in memory, beside its text.
@@ -39,21 +39,15 @@ pub enum Kind {
 
 /// The root of each document.
 pub fn parse(text: &str) -> Result<Vec<Rc<Node>>, Failure> {
-    // DOS programs end a file with Ctrl-Z.
-    let parser = Parser::new_from_str(text.trim_end_matches('\x1a'));
-    let mut loader =
-        Loader { text, parser, anchors: HashMap::new(), aliased_bytes: 0, notes: Notes::default() };
+    let mut loader = Loader::new(text);
     let mut roots = Vec::new();
-    loop {
-        match loader.next()? {
-            (Event::StreamEnd, _) => return Ok(roots),
-            (Event::StreamStart | Event::DocumentStart(_) | Event::DocumentEnd, _) => loader.anchors.clear(),
-            (event, span) => roots.push(loader.node(event, span, 0)?),
-        }
+    while let Some((event, span)) = loader.next_root()? {
+        roots.push(loader.node(event, span, 0)?);
     }
+    Ok(roots)
 }
 
-struct Loader<'a> {
+pub struct Loader<'a> {
     text: &'a str,
     parser: Parser<'a, StrInput<'a>>,
     anchors: HashMap<usize, Rc<Node>>,
@@ -62,7 +56,26 @@ struct Loader<'a> {
 }
 
 impl<'a> Loader<'a> {
-    fn next(&mut self) -> Result<(Event<'a>, Span), Failure> {
+    pub fn new(text: &'a str) -> Self {
+        // DOS programs end a file with Ctrl-Z.
+        let parser = Parser::new_from_str(text.trim_end_matches('\x1a'));
+        Self { text, parser, anchors: HashMap::new(), aliased_bytes: 0, notes: Notes::default() }
+    }
+
+    /// The first event of the next document.
+    pub fn next_root(&mut self) -> Result<Option<(Event<'a>, Span)>, Failure> {
+        loop {
+            match self.next()? {
+                (Event::StreamEnd, _) => return Ok(None),
+                (Event::StreamStart | Event::DocumentStart(_) | Event::DocumentEnd, _) => {
+                    self.anchors.clear()
+                }
+                first => return Ok(Some(first)),
+            }
+        }
+    }
+
+    pub fn next(&mut self) -> Result<(Event<'a>, Span), Failure> {
         let next = self.parser.next_event().ok_or_else(|| Failure::input("The YAML ends too early"))?;
         next.map_err(|error| {
             let (line, column) = (error.marker().line(), error.marker().col() + 1);
@@ -71,7 +84,7 @@ impl<'a> Loader<'a> {
         })
     }
 
-    fn node(&mut self, event: Event<'a>, mut span: Span, depth: usize) -> Result<Rc<Node>, Failure> {
+    pub fn node(&mut self, event: Event<'a>, mut span: Span, depth: usize) -> Result<Rc<Node>, Failure> {
         let too_deep = |span| refuse(span, &format!("is nested deeper than {DEPTH_MAX} levels"));
         let is_mapping = matches!(event, Event::MappingStart(..));
         let (node, anchor) = match event {
@@ -140,7 +153,7 @@ impl<'a> Loader<'a> {
         Ok(node)
     }
 
-    fn note_tag(&mut self, tag: Option<&Tag>, span: Span) {
+    pub fn note_tag(&mut self, tag: Option<&Tag>, span: Span) {
         if tag.is_some_and(|tag| !tag.is_yaml_core_schema() && !tag.handle.is_empty()) {
             self.notes.line(span.start.line(), "has a tag, which JSON cannot show: only its value was kept");
         }
@@ -182,25 +195,36 @@ fn object(pairs: &[(Rc<Node>, Rc<Node>)]) -> Result<Map<String, Value>, Failure>
         if !key.is_merge_key() {
             let name = key.name()?;
             if !own.insert(name) {
-                return Err(refuse(key.span, &format!("repeats the key {name:?}; remove one of the two")));
+                return Err(repeated(key, name));
             }
             fields.insert(name.into(), value.to_json()?);
             continue;
         }
-        let sources = match value.to_json()? {
-            Value::Array(sources) => sources,
-            source => vec![source],
-        };
-        for source in sources {
-            let Value::Object(merged) = source else {
-                return Err(refuse(key.span, "merges with << something that is not a mapping"));
-            };
-            for (name, value) in merged {
-                fields.entry(name).or_insert(value);
-            }
+        for (name, value) in merged(key, value)? {
+            fields.entry(name).or_insert(value);
         }
     }
     Ok(fields)
+}
+
+/// The fields that a merge key brings, in order.
+pub fn merged(key: &Node, value: &Node) -> Result<Vec<(String, Value)>, Failure> {
+    let sources = match value.to_json()? {
+        Value::Array(sources) => sources,
+        source => vec![source],
+    };
+    let mut fields = Vec::new();
+    for source in sources {
+        let Value::Object(source) = source else {
+            return Err(refuse(key.span, "merges with << something that is not a mapping"));
+        };
+        fields.extend(source);
+    }
+    Ok(fields)
+}
+
+pub fn repeated(key: &Node, name: &str) -> Failure {
+    refuse(key.span, &format!("repeats the key {name:?}; remove one of the two"))
 }
 
 fn refuse(span: Span, predicate: &str) -> Failure {

@@ -8,15 +8,17 @@ mod edit;
 #[path = "../../inverse/edited_json.rs"]
 mod edited_json;
 mod inverse;
+mod json_text;
 #[path = "../../inverse/pairing.rs"]
 mod pairing;
 mod scalar;
 #[path = "../../inverse/text.rs"]
 mod text;
 
+use std::io::Write;
 use std::process::ExitCode;
 
-use data::{Value, each_text, write_json};
+use data::each_text;
 
 fn main() -> ExitCode {
     filter::run(&["compact", "encoding"], |parameters, input, output| {
@@ -25,14 +27,7 @@ fn main() -> ExitCode {
         }
         let compact = parameters.flag("compact")?;
         each_text(parameters, input, |text| {
-            let documents = document::parse(&text)?;
-            if documents.is_empty() {
-                write_json(output, &Value::Null, compact)?;
-            }
-            for root in documents {
-                write_json(output, &root.to_json()?, compact)?;
-            }
-            Ok(())
+            Ok(output.write_all(json_text::json_text(&text, compact)?.as_bytes())?)
         })
     })
 }
