@@ -94,6 +94,28 @@ Deno.test("a tree with more files than a host folder has leases is fetched only 
   assert(trips <= 220, `${trips} round trips`);
   // Without the option, a file of this size takes 1,820 bytes.
   assert(bytes <= 1.1 * 4420 * 1820, `${bytes} bytes`);
+
+  // The next command follows without a pause, and the leases of the first files have ended by then.
+  const dir = await world.run((await world.staleMount()).walk(TOP));
+  const again = await world.roundTrips(() => sweep(dir, () => false));
+  assert(again <= 90, `${again} round trips`);
+});
+
+Deno.test("a sweep also gains where the files have lost their leases, and their folders have not", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  const paths = Array.from({ length: 200 }, (_, i) => `t/d${Math.floor(i / 20)}/f${i % 20}`);
+  const grep = async () => await sweep(await mount.walk(TOP));
+  const xargs = async () => {
+    for (const path of paths) await mount.readText(`/n/far/host/${path}`);
+  };
+  await world.run(grep());
+  for (const [work, tripsMax] of [[grep, 16], [xargs, 50]] as const) {
+    for (const path of paths) await far.setattr(`/host/${path}`, { mtime: { sec: tripsMax, nsec: 0 } });
+    await world.pass(100);
+    const trips = await world.roundTrips(work);
+    assert(trips <= tripsMax, `${work.name} took ${trips} round trips`);
+  }
 });
 
 Deno.test("nothing extra is fetched for", async (t) => {

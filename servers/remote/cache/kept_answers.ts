@@ -8,6 +8,8 @@ export interface Answers {
   bytes?: Uint8Array;
   /** All entries of a directory, which came with an open. */
   entries?: readonly Entry[];
+  /** How many of them came with a lease. */
+  leased?: number;
   /** The folded names of `entries`, if the other node has said that no mount is left out of them. */
   folded?: ReadonlySet<string>;
   /** Names that a directory lacks, together with their recipes. */
@@ -54,6 +56,7 @@ export class KeptAnswers {
         mode,
         cookie,
       }));
+      answers.leased = entries.filter(({ lease }) => lease !== 0).length;
       if (found & Found.HIDES_NO_MOUNT) answers.folded = new Set(entries.map(({ name }) => fold(name)));
       this.#charge(lease, entries.reduce((sum, { name }) => sum + costOf(name), 0));
     }

@@ -1,5 +1,6 @@
 import { type Entry, Qt, S } from "../../../9p/mod.ts";
 import { LOOK_BYTES_MAX, LOOK_ENTRIES_MAX, looksStored } from "../../../9p/leases/mod.ts";
+import type { Answers } from "./kept_answers.ts";
 import { isRecent, type Leases } from "./leases.ts";
 import { Peeks } from "./peeks.ts";
 import { type SmallFile, SweptFolder } from "./swept_folder.ts";
@@ -39,8 +40,9 @@ export const REMEMBERED_MAX = 32_768;
 export class TreeAhead {
   readonly #peeks: Peeks;
   #top = new SweptFolder(undefined, "");
-  /** The folders of the last request, and of the last open of a file. */
+  /** The folders of the last request, of the last listing, and of the last open of a file. */
   #focus = this.#top;
+  #listing = this.#top;
   #reading = this.#top;
   #remembered = 0;
   #nameCredit = 0;
@@ -66,7 +68,8 @@ export class TreeAhead {
 
   walks(dir: readonly string[], name: string, isAnswered: boolean): Promise<void> | undefined {
     const folder = this.#enter(dir);
-    if (isAnswered) return undefined;
+    // The node itself looks for a recipe beside each change, which must not wait for a listing.
+    if (isAnswered || name.endsWith(".fn")) return undefined;
     const coming = this.#peeks.pendingAt(`${folder.path}/${name}`);
     if (coming) return coming;
     folder.firstMiss ??= name;
@@ -76,11 +79,28 @@ export class TreeAhead {
   }
 
   opensFolder(dir: readonly string[]): Promise<void> | undefined {
-    const folder = this.#enter(dir);
+    let folder = this.#enter(dir);
+    if (this.#isListedAgain(folder)) {
+      this.#restart();
+      const parent = this.#enter(dir.slice(0, -1));
+      parent.noteListed(false);
+      this.#learn(parent);
+      folder = this.#enter(dir);
+    }
+    this.#listing = folder;
     this.#lists = true;
     folder.noteListed(isRecent(this.leases.clock, this.#listedMs, AT_ONCE_MS));
+    // The open would be answered from that listing, and bring no leases.
+    if (this.#answersAt(folder.path)?.entries) this.#list(folder);
     this.#schedule();
     return this.#peeks.pendingAt(folder.path);
+  }
+
+  /** Whether another sweep has begun without a pause. A program may also open the folders above its own again, on its way back. */
+  #isListedAgain(folder: SweptFolder): boolean {
+    const { parent } = folder;
+    return folder.isListed && parent!.isListed && parent!.isIn("sweepsNames") &&
+      !this.#listing.upwards().some((at) => at === folder);
   }
 
   /** The open has brought the listing, unless that was kept already. */
@@ -113,6 +133,14 @@ export class TreeAhead {
     const folder = this.#enter(dir);
     const path = `${folder.path}/${name}`;
     const coming = this.#peeks.pendingAt(path);
+    if (
+      folder.opened.has(name) && folder !== this.#reading && folder.isIn("sweepsFiles") &&
+      !this.#hasBytes(path)
+    ) {
+      // The same files are read again, and the cache has not held them all.
+      this.#restart();
+      return this.opensFile(dir, name);
+    }
     const known = folder.files.get(name);
     const file = this.#hasLease(path) ? this.#smallFileAt(path) : known;
     if (!file || folder.opened.has(name)) return coming;
@@ -156,6 +184,7 @@ export class TreeAhead {
 
   #restart(): void {
     this.#top = new SweptFolder(undefined, "");
+    this.#listing = this.#top;
     this.#reading = this.#top;
     this.#remembered = 0;
     this.#nameCredit = NAMES.start;
@@ -323,12 +352,22 @@ export class TreeAhead {
     return this.leases.files.at(path) !== undefined;
   }
 
+  /**
+   * The kept listing, unless most of its entries have lost their leases. Each of those would take a round trip, and a new listing
+   * brings them all. The folder's own lease can outlast them, since its parent's listing renews it.
+   */
   #entriesOf({ path }: SweptFolder): readonly Entry[] | undefined {
-    return this.leases.answers.get(this.leases.files.at(path)?.lease ?? 0)?.entries;
+    const { entries, leased = 0 } = this.#answersAt(path) ?? {};
+    const left = entries?.filter(({ name }) => this.#hasLease(`${path}/${name}`)).length ?? 0;
+    return left >= leased / 2 ? entries : undefined;
   }
 
   #hasBytes(path: string): boolean {
-    return this.leases.answers.get(this.leases.files.at(path)?.lease ?? 0)?.bytes !== undefined;
+    return this.#answersAt(path)?.bytes !== undefined;
+  }
+
+  #answersAt(path: string): Answers | undefined {
+    return this.leases.answers.get(this.leases.files.at(path)?.lease ?? 0);
   }
 
   #smallFileAt(path: string): SmallFile | undefined {
