@@ -33,7 +33,13 @@ interopTest(
       await sh('exec python3 "$@"', INOTIFY, `${far}/plain`, `${served}/plain`);
       await Deno.mkdir(`${top}/tree`);
       await mount("--allow-stale", `${top}/tree`);
-      await sh('exec python3 "$@"', INOTIFY, `${top}/tree/n/alpha/project/stale`, `${served}/stale`);
+      await sh(
+        'exec python3 "$@"',
+        INOTIFY,
+        `${top}/tree/n/alpha/project/stale`,
+        `${served}/stale`,
+        "--allow-stale",
+      );
     });
 
     await t.step("watchers hear of what they missed, and of a file's replacement", async () => {

@@ -1,8 +1,8 @@
-"""inotify.py WATCHED OTHER: changes through the mount OTHER raise events in the mount WATCHED, and stay as they were made."""
+"""inotify.py WATCHED OTHER [--allow-stale]: changes through the mount OTHER raise events in the mount WATCHED, and stay as they were made."""
 import ctypes, os, select, struct, sys
 
 MODIFY, CREATE, DELETE, ISDIR = 0x2, 0x100, 0x200, 0x40000000
-watched, other = sys.argv[1:]
+watched, other, *allows_stale = sys.argv[1:]
 os.chdir(other)
 
 
@@ -41,6 +41,8 @@ assert os.stat(f"{watched}/old").st_mtime_ns == time
 
 # Also a name that a program has found before its event is raised, and one that is gone by then.
 os.mkdir("entered")
+while allows_stale and not os.path.isdir(f"{watched}/entered"):
+    pass
 os.chdir(f"{watched}/entered")
 write(f"{other}/brief", "")
 os.unlink(f"{other}/brief")
