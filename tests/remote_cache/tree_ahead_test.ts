@@ -122,6 +122,7 @@ Deno.test("nothing extra is fetched for", async (t) => {
   await using world = await World.start();
   plant(world, "/host/t", [10], 20);
   plant(world, "/host/projects", [4, 3], 10);
+  for (const path of ["photos", "photos/thumbs"]) plant(world, `/host/${path}`, [], 50);
   const grep = async (tree: Tree, path: string) => await sweep(await tree.walk(path));
   const jobs: Record<string, (tree: Tree) => Promise<unknown>> = {
     "one file": (tree) => tree.readText(`${TOP}/d3/f1`),
@@ -129,6 +130,8 @@ Deno.test("nothing extra is fetched for", async (t) => {
       await namesIn(tree, `${TOP}/d3`);
       for (let i = 0; i < 3; i++) await tree.readText(`${TOP}/d3/f1`);
     },
+    "a script that lists photos and their thumbnails": async (tree) =>
+      await sweep(await tree.walk("/n/far/host/photos"), () => false),
     async "a user who lists the albums, and then the first"(tree) {
       await namesIn(tree, TOP);
       await world.pass(500);

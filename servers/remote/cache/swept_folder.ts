@@ -35,6 +35,8 @@ export class SweptFolder {
   #firstRead: SweptFolder | undefined;
   #isReadWidely = false;
 
+  /** A program's open is bringing its listing. */
+  isOpening = false;
   /** How often its listing was asked for. */
   asks = 0;
   /** The count of its names, once they are known. */

@@ -92,6 +92,7 @@ export class TreeAhead {
     folder.noteListed(isRecent(this.leases.clock, this.#listedMs, AT_ONCE_MS));
     // The open would be answered from that listing, and bring no leases.
     if (this.#answersAt(folder.path)?.entries) this.#list(folder);
+    folder.isOpening = true;
     this.#schedule();
     return this.#peeks.pendingAt(folder.path);
   }
@@ -106,7 +107,9 @@ export class TreeAhead {
   /** The open has brought the listing, unless that was kept already. */
   openedFolder(dir: readonly string[]): void {
     this.#listedMs = this.leases.clock.nowMs();
-    this.#learn(this.#enter(dir));
+    const folder = this.#enter(dir);
+    folder.isOpening = false;
+    this.#learn(folder);
     this.#schedule();
   }
 
@@ -294,7 +297,7 @@ export class TreeAhead {
 
   #list(folder: SweptFolder): void {
     if (this.#entriesOf(folder)) return this.#learn(folder);
-    if (folder.asks >= ASKS_MAX || this.#peeks.pendingAt(folder.path)) return;
+    if (folder.asks >= ASKS_MAX || folder.isOpening || this.#peeks.pendingAt(folder.path)) return;
     folder.asks++;
     this.#nameCredit -= LISTING.names;
     this.#peeks.send(folder.path, LOOK_ENTRIES_MAX, LISTING.bytes, () => {
