@@ -79,7 +79,7 @@ export class FileSystem {
     this.rootPath = root.map((name) => `/${name}`).join("");
     this.lengths = new Lengths(device, () => !this.isBorrowed);
     this.cache = new KernelCache(server, inodes, device, this.lengths);
-    this.locks = new Locks(server, isNode);
+    this.locks = new Locks(server, isNode, () => this.files.values());
     this.server = this.locks.lost.guard(server);
     this.attributeNames = new AttributeNames(server, this.cache);
   }
@@ -301,6 +301,10 @@ export class Handles<T> {
     const value = this.#open.get(fh);
     if (value === undefined) throw new NineError("EBADF", `Handle ${fh} is not open`);
     return value;
+  }
+
+  values(): Iterable<T> {
+    return this.#open.values();
   }
 
   remove(fh: number): T {

@@ -55,13 +55,14 @@ export class Locks {
 
   readonly lost: LostLocks;
 
-  constructor(readonly server: FileServer<object>, isNode: boolean) {
+  constructor(readonly server: FileServer<object>, isNode: boolean, openFiles: () => Iterable<OpenFile>) {
     this.lost = new LostLocks(
       server,
       (file) =>
         (this.#table.on(file.inode.id) as Held[]).filter(({ through }) => through === file)
           .map(({ pid, owner }) => ({ pid, isFlock: FLOCK_OWNER.test(owner.clientId) })),
       isNode,
+      openFiles,
     );
   }
 

@@ -10,6 +10,7 @@ import {
   reasonOf,
   type RequestContext,
   then,
+  type U64,
 } from "../../9p/mod.ts";
 import { recover } from "../../lib/async/maybe_promise.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
@@ -66,13 +67,16 @@ export class LostLocks {
     readonly takersOf: (file: OpenFile) => Takers,
     /** Only a node reports gaps. */
     readonly isNode: boolean,
+    readonly openFiles: () => Iterable<OpenFile>,
   ) {}
 
   /** Call it when the server has granted a lock. */
   taken(file: OpenFile): void {
     // A lock that is lost stays lost when its holder takes another one.
     this.#confirmedMs.set(file, this.#afterGap.has(file) ? -Infinity : performance.now());
-    if (this.isNode) this.#used.getOrInsertComputed(file, () => new UsedFiles(this.server));
+    if (this.isNode) {
+      this.#used.getOrInsertComputed(file, () => new UsedFiles(this.server, () => this.#findEarlier(file)));
+    }
   }
 
   /** Call it when no lock is held through the file any more. */
@@ -113,7 +117,13 @@ export class LostLocks {
         return then(this.#change(send, call, RETRIES_MAX), (result) => {
           if (name === "remove" || name === "unlink") this.#noteRemoved(args[0]);
           for (const [dir, child] of places) {
-            this.#noteChanged(call, dir, child, CHANGES_OF_NAMES.includes(name));
+            this.#noteChanged(
+              call,
+              dir,
+              child,
+              CHANGES_OF_NAMES.includes(name),
+              this.server.qid(args[0] as object).path,
+            );
           }
           return result;
         });
@@ -168,6 +178,21 @@ export class LostLocks {
     if (this.#confirmedMs.has(file)) this.#confirmedMs.set(file, performance.now());
   }
 
+  /** The holder may read through files that it has opened before the lock, or that its shell has, as in `flock LOCK COMMAND <FILE`. */
+  #findEarlier(locked: OpenFile): void {
+    const processes = this.takersOf(locked).flatMap(({ pid }) => this.#callerOf(pid).lineage);
+    const openers = new Map<number, boolean>();
+    for (const { node, opener } of this.openFiles()) {
+      const isHolders = openers.getOrInsertComputed(
+        opener,
+        () => isSameProcess(opener, locked.opener) || processes.some((pid) => isSameProcess(pid, opener)),
+      );
+      if (isHolders && node !== locked.node) {
+        this.#used.get(locked)?.saw(this.server.parent(node), this.server.name(node), "unknown");
+      }
+    }
+  }
+
   #checkUsed(file: OpenFile): void {
     const used = this.#used.get(file);
     if (!used) return;
@@ -184,10 +209,10 @@ export class LostLocks {
     return change === "rename" || change === "link" ? [own, [second as object, third as string]] : [own];
   }
 
-  #noteChanged(call: RequestContext, dir: object, name: string, changesListing: boolean): void {
+  #noteChanged(call: RequestContext, dir: object, name: string, changesListing: boolean, file: U64): void {
     if (call instanceof Request) this.saw(call, dir, name, "unknown");
     for (const used of this.#used.values()) {
-      used.changedHere(dir, name);
+      used.changedHere(dir, name, file);
       if (changesListing) used.changedHere(this.server.parent(dir), this.server.name(dir));
     }
   }

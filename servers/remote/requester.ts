@@ -100,12 +100,13 @@ export class Requester {
     });
   }
 
+  /** It waits for the server as an open file does: without this answer the change fails with EIO, and no caller may repeat it. */
   #fileAt({ dir, name }: Name, call: RequestContext): Promise<U64 | undefined> {
     const found = this.once(dir, call, async ({ file: from }) => {
       const file = await from.walk([name], call.signal);
       file.letGo();
       return file.qid.path;
-    });
+    }, this.link.openFilesWaitMs);
     // A directory that is gone has no names.
     return ignoreErrno(["ENOENT", "ESTALE"], found);
   }

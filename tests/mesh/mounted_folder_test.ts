@@ -115,6 +115,13 @@ interopTest(
           { first: "cat number", local: "echo 2 >number", goesOn: false },
           { first: "echo 2 >new; mv new number", local: "echo 3 >number", goesOn: false },
           { first: "echo 1 >>lock; cat number", local: "echo 2 >number", goesOn: false },
+          { first: "cat number", local: "echo 2 >new; touch -r number new; mv new number", goesOn: false },
+          {
+            first: "ln number link; sleep .2; echo 2 >>link; ln number gone; rm gone",
+            local: "true",
+            goesOn: true,
+          },
+          { first: "true", opens: "number", local: "echo 2 >number", goesOn: false },
           { first: "test ! -e done", local: "touch done", goesOn: false },
           { first: "ls", local: "touch next", goesOn: false },
           { first: "cat number", local: "echo 1 >unrelated", goesOn: true },
@@ -126,10 +133,12 @@ interopTest(
         ];
         await using jobs = new AsyncDisposableStack();
         const holders: LockJob[] = [];
-        for (const [i, { first }] of cases.entries()) {
+        for (const [i, { first, opens }] of cases.entries()) {
           await Deno.mkdir(`${onDisk}/${i}`, { recursive: true });
           await Deno.writeTextFile(`${onDisk}/${i}/number`, "1\n");
-          holders.push(jobs.use(await LockJob.start(`${there}/${i}/lock`)));
+          holders.push(
+            jobs.use(await LockJob.start(`${there}/${i}/lock`, opens && `${there}/${i}/${opens}`)),
+          );
           assert.ok(await holders[i].succeeds(`cd ${there}/${i} && (${first}) >/dev/null`));
         }
         await Deno.writeTextFile(`${onDisk}/table`, "rows");

@@ -3,25 +3,25 @@ import { run } from "../command.ts";
 
 /** The lock's process exits at once. The shell, which has opened the file, holds the lock. */
 const SCRIPT =
-  'exec 9>>"$1"; flock 9; echo 0; while read -r line; do sh -c "$line" 2>/dev/null 9>&-; echo $?; done';
+  'exec 8<"$2" 9>>"$1"; flock 9; echo 0; while read -r line; do sh -c "$line" 2>/dev/null 9>&-; echo $?; done';
 
 export class LockJob implements AsyncDisposable {
   readonly #child: Deno.ChildProcess;
   readonly #codes: ReadableStreamDefaultReader<string>;
   #hasEnded = false;
 
-  private constructor(file: string) {
+  private constructor(file: string, opened: string) {
     this.#child = new Deno.Command("sh", {
-      args: ["-c", SCRIPT, "sh", file],
+      args: ["-c", SCRIPT, "sh", file, opened],
       stdin: "piped",
       stdout: "piped",
     }).spawn();
     this.#codes = this.#child.stdout.pipeThrough(new TextDecoderStream()).getReader();
   }
 
-  /** Resolves when it has the lock. */
-  static async start(file: string): Promise<LockJob> {
-    const job = new LockJob(file);
+  /** Resolves when it has the lock. It opens `opened` before that. */
+  static async start(file: string, opened = "/dev/null"): Promise<LockJob> {
+    const job = new LockJob(file, opened);
     await job.#codes.read();
     return job;
   }
