@@ -1,4 +1,5 @@
 /** Finds the directories that a user takes for a part of a backup because of a symlink, and that no backup has. */
+import { dirname, resolve } from "node:path";
 import { within } from "../../../lib/async/pause.ts";
 import { isWithin } from "../../../os/mod.ts";
 import { volumeAt } from "../namespace_access.ts";
@@ -28,6 +29,10 @@ export async function linkGaps(
     if (target === undefined || target === folder) continue;
     const info = await within(SHARE_MS, Deno.stat(target).catch(() => undefined));
     if (info?.isDirectory) redirected.push({ path, target });
+    // A link to a disk that is not plugged in has no backup either. A link that was removed names nothing.
+    const dangling = !info && await within(SHARE_MS, Deno.readLink(path).catch(() => undefined));
+    const absent = dangling && await within(SHARE_MS, realPath(resolve(dirname(path), dangling), false));
+    if (absent && absent !== folder) redirected.push({ path, target: absent });
   }
   const linkedFolders = await withoutBackup(options, links, declared);
   const redirectedPaths = await withoutBackup(options, redirected, declared);

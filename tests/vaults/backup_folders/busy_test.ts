@@ -7,6 +7,8 @@ import { Files } from "../../../faces/client/files/mod.ts";
 import { restoreItems } from "../../../faces/client/restore/mod.ts";
 import { restorePointsOf } from "../../../faces/client/history/mod.ts";
 import { Errno } from "../../../os/mod.ts";
+import { which } from "../../interop/command.ts";
+import { skipUnless } from "../../support/skip.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 
@@ -81,6 +83,49 @@ Deno.test("a backup has a growing log, an unfinished copy, and its last complete
     }
     assert.equal((await attempt("vault", "sync")).err, "");
     assert.equal(await on("ls", "-a", "/vol/busy").then((names) => names.includes(".lux9-part")), false);
+  }));
+
+/** Keeps both ends of a file equal, through a mapping. */
+const MAPPER = `
+import mmap, sys, time
+with open(sys.argv[1], "r+b") as file:
+    mapped = mmap.mmap(file.fileno(), 0)
+for count in range(10**8):
+    mapped[:8] = mapped[-8:] = b"%08d" % count
+    if count == 0: print(flush=True)
+    time.sleep(0.0005)`;
+
+Deno.test("a file that changes through a mapping does not pass for complete", ({ name }) =>
+  inFolder(async (top) => {
+    if (!skipUnless(name, { reason: "python3 is not installed", isThere: () => Boolean(which("python3")) })) {
+      return;
+    }
+    await using node = await startNode();
+    const { usb, key, home } = node;
+    Deno.mkdirSync(`${top}/mapped`);
+    writeFileSync(`${top}/mapped/disk.img`, new Uint8Array(SIZE).fill(48));
+    await using mapper = new Deno.Command("python3", {
+      args: ["-c", MAPPER, `${top}/mapped/disk.img`],
+      stdout: "piped",
+    }).spawn();
+    for await (const _ of mapper.stdout) break;
+    await lux9("vault", "add", `${top}/mapped`, usb, ...key, "--home", home);
+    const synced = await lux9("vault", "sync", "--home", home);
+    const restored = await lux9(
+      "vault",
+      "restore",
+      "mapped",
+      usb,
+      ...key,
+      "--to",
+      `${top}/back`,
+      "--home",
+      home,
+    );
+    if (synced.code !== 0 || restored.code !== 0) return assert.match(synced.err + restored.err, /disk.img/);
+    // The program may have had to wait for a processor during both reads.
+    const bytes = readFileSync(`${top}/back/disk.img`);
+    assert.ok(Math.abs(Number(`${bytes.subarray(0, 8)}`) - Number(`${bytes.subarray(-8)}`)) <= 1);
   }));
 
 for (const flags of [[], ["--thin"]]) {

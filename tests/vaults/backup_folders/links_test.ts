@@ -54,6 +54,9 @@ Deno.test("a folder behind a symlink needs a backup", (t) =>
       fs.unlinkSync(`${top}/synced`);
       fs.symlinkSync("two", `${top}/synced`);
       await fails(/synced, but that now leads to \S+two/, "vault", "sync", "data");
+      fs.unlinkSync(`${top}/synced`);
+      fs.symlinkSync("unplugged/three", `${top}/synced`);
+      await fails(/synced, but that now leads to \S+unplugged/, "vault", "sync", "data");
     });
 
     await t.step("a dry run refuses the vaults that the command refuses", async () => {

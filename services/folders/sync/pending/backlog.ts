@@ -223,10 +223,14 @@ export class Backlog {
   }
 
   /** Defined if the running pass looks at a path that was put off. `wasCopying`: it was being read at that time. */
-  earlierTry(path: string): { sinceMs: number; wasCopying: boolean } | undefined {
+  earlierTry(path: string): { sinceMs: number; wasCopying: boolean; spoiltTries: number } | undefined {
     const item = this.#reviewed.get(path);
     if (item?.kind !== "retry") return undefined;
-    return { sinceMs: item.sinceMs, wasCopying: item.isSpoilt === true || item.isUnfinished === true };
+    return {
+      sinceMs: item.sinceMs,
+      wasCopying: item.isSpoilt === true || item.isUnfinished === true,
+      spoiltTries: item.isSpoilt ? item.tries : 0,
+    };
   }
 
   /** Looks at the path again after a time. */

@@ -29,7 +29,8 @@ export async function sendIfBusy(pass: Pass, name: Name): Promise<boolean> {
   }
   const nowMs = performance.now();
   const file = backlog.busy.follow(path, folder.stamp, earlier.sinceMs);
-  if (file.stamp !== folder.stamp) {
+  // Writes through a mapping spoil one copy after the other, and leave the stamp as it is.
+  if (file.stamp !== folder.stamp || earlier.spoiltTries > 1 && !file.isCopying) {
     file.wasReplaced = !file.stamp.startsWith(`${folder.id} `);
     file.stamp = folder.stamp;
     file.changedMs = nowMs;

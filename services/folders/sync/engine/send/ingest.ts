@@ -1,4 +1,5 @@
 /** Reads a folder's file into the volume. Each byte is read, cut, hashed and written once. */
+import { crc32 } from "node:zlib";
 import { Cutter } from "../../../../../state/chunks/mod.ts";
 import {
   type Chunks,
@@ -195,13 +196,25 @@ function cutterFor(
 export async function* blocksOfFile(pass: Pass, path: string, entry: Entry): AsyncGenerator<Uint8Array> {
   using file = pass.options.disk.open(path);
   const buffer = spareBuffers.pop() ?? new Uint8Array(BLOCK_BYTES);
-  try {
+  async function* blocks(): AsyncGenerator<Uint8Array> {
     for (let block = 0; block < blockCount(entry.size); block++) {
       const bytes = file.readBlock(block, entry.size, buffer);
       if (file.stat().stamp !== entry.stamp) throw changedMeanwhile(path);
       yield bytes;
       await pass.yieldIfDue(bytes.length);
     }
+  }
+  try {
+    if (!file.isOpenForWriting()) return yield* blocks();
+    // Writes through a mapping need not change the stamp, so only a second read shows that the bytes are of one moment.
+    let first = 0;
+    let second = 0;
+    for await (const bytes of blocks()) {
+      first = crc32(bytes, first);
+      yield bytes;
+    }
+    for await (const bytes of blocks()) second = crc32(bytes, second);
+    if (first !== second) throw changedMeanwhile(path);
   } finally {
     spareBuffers[0] = buffer;
   }
