@@ -6,6 +6,7 @@ import { librariesText, noticesOfLibraries } from "./js_libraries.ts";
 import { licenceTexts, type Linked, textOf } from "../../cli/machine/notices/licences.ts";
 import { type Place, run } from "./place.ts";
 import { patched } from "./quickjs_patches.ts";
+import { buildRust, JS_LEGACY, noticesOfRust } from "./rust.ts";
 import { snapshot } from "./snapshot.ts";
 
 const CRATE = {
@@ -51,6 +52,7 @@ export async function buildQuickJs(name: string, place: Place): Promise<string> 
     await cc("-w", "-c", `${unit}.patched.c`, "-o", `${unit}.o`);
     await Deno.writeTextFile(stamp, inputs);
   }
+  await Deno.copyFile(await buildRust(JS_LEGACY, place), join(folder, "legacy.a"));
   await cc(
     "-std=gnu23",
     "-Wall",
@@ -63,6 +65,7 @@ export async function buildQuickJs(name: string, place: Place): Promise<string> 
     `-Wl,-z,stack-size=${STACK_BYTES}`,
     "js.c",
     ...UNITS.map((unit) => `${unit}.o`),
+    "legacy.a",
   );
   const module = join(place.work, `${name}.wasm`);
   const cold = await Deno.readFile(join(folder, "cold.wasm"));
@@ -81,6 +84,7 @@ export async function noticesOfQuickJs(name: string, place: Place): Promise<read
       texts: [textOf("BSD-3-Clause", ["2014, the V8 project authors"])],
     },
     ...await noticesOfLibraries(place),
+    ...await noticesOfRust(JS_LEGACY, place),
     ...await noticesOfC(name, place),
   ];
 }

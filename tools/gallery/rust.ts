@@ -10,6 +10,9 @@ import { type Place, requireTools, run } from "./place.ts";
 /** Every engine that Lux9 is used with has 128-bit vectors: memchr and zlib-rs are several times faster with them. */
 const FEATURES = "-Ctarget-feature=+simd128";
 
+/** The static library that js.c links. */
+export const JS_LEGACY = "js_legacy";
+
 /** Each module is built alone: Cargo would otherwise give its packages the features that other modules ask for. */
 export async function buildRust(name: string, place: Place): Promise<string> {
   await requireTools("rust", place.gallery);
@@ -33,12 +36,17 @@ export async function buildRust(name: string, place: Place): Promise<string> {
       CARGO_INCREMENTAL: "0",
     },
   );
-  return join(target, RUST_TARGET, profile, `${name}.wasm`);
+  return join(target, RUST_TARGET, profile, name === JS_LEGACY ? `lib${name}.a` : `${name}.wasm`);
 }
 
 /** By its folder, since a module may have the name of a crate that it uses. */
 function selection(name: string, { gallery }: Place): string[] {
-  return ["--manifest-path", join(gallery, name, "Cargo.toml"), "--target", RUST_TARGET];
+  return [
+    "--manifest-path",
+    join(gallery, name === JS_LEGACY ? "js/legacy" : name, "Cargo.toml"),
+    "--target",
+    RUST_TARGET,
+  ];
 }
 
 function isOwn({ manifest_path }: Package, { gallery }: Place): boolean {

@@ -11,7 +11,7 @@ Deno.test("csv2json reads the same rows wherever a block ends", async () => {
     const [encoding, mark, letter] of [["utf8", "", "😀"], ["utf16le", "\ufeff", "😀"], [
       "latin1",
       "",
-      "ß",
+      "süß ",
     ]] as const
   ) {
     for (let shift = 0; shift < 14; shift++) {

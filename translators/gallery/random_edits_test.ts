@@ -16,21 +16,22 @@ for (const file of ["compose.yaml", "ansible.yaml", "cloudformation.yaml", "carg
   Deno.test(`a save changes only the edited values of ${file}`, async () => {
     const isYaml = file.endsWith("yaml");
     const module = await Deno.readFile(`${galleryFolder(isYaml ? "yaml2json" : "toml2json")}/module.wasm`);
+    const args = /ansible|cloudformation/.test(file) ? ["strip=true"] : [];
     const original = await Deno.readTextFile(new URL(`inverse/testdata/${file}.txt`, import.meta.url));
     const view = (text: string): Container =>
-      JSON.parse(new TextDecoder().decode(runOnV8(module, [], utf8.encode(text)).stdout));
+      JSON.parse(new TextDecoder().decode(runOnV8(module, args, utf8.encode(text)).stdout));
     const edits = fc.array(fc.tuple(fc.constantFrom(...KINDS), fc.noBias(fc.nat())), {
       minLength: 1,
       maxLength: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom("\n", "\r\n"), edits, (lineEnd, edits) => {
         let text = original.replaceAll("\n", lineEnd);
         for (const [step, [kind, choice]] of edits.entries()) {
           const wanted = view(text);
           const change = edit(wanted, kind, choice, step);
           if (!change) continue;
-          const saved = save(module, text, wanted);
+          const saved = save(module, args, text, wanted);
           deepEqual(view(saved), wanted);
           if (isYaml) parse(saved, { logLevel: "error" });
           if (kind === "change") ok(isOneReplacement(text, saved, change), saved);
@@ -45,10 +46,10 @@ for (const file of ["compose.yaml", "ansible.yaml", "cloudformation.yaml", "carg
   });
 }
 
-function save(module: Uint8Array<ArrayBuffer>, source: string, wanted: unknown): string {
+function save(module: Uint8Array<ArrayBuffer>, args: string[], source: string, wanted: unknown): string {
   const stdin = utf8.encode(source + JSON.stringify(wanted));
   const env = [...INVERSE, ["LUX9_INPUTS", `0-${source.length},${source.length}-${stdin.length}`] as const];
-  const { exitCode, stdout, stderr } = runOnV8(module, [], stdin, { env });
+  const { exitCode, stdout, stderr } = runOnV8(module, args, stdin, { env });
   equal(exitCode, 0, `${new TextDecoder().decode(stderr)}\n${source}\n${JSON.stringify(wanted)}`);
   return new TextDecoder().decode(stdout);
 }

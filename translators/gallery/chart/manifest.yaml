@@ -46,7 +46,7 @@ parameters:
   - { name: types, type: boolean, default: true, description: As for csv2json }
   - { name: skip, type: integer, description: As for csv2json }
   - { name: decimal, values: [point, comma], description: As for csv2json }
-  - { name: quotes, type: boolean, default: true, description: As for csv2json }
+  - { name: quotes, type: boolean, description: As for csv2json }
   - { name: tidy, type: boolean, default: true, description: As for csv2json }
   - { name: repeats, type: boolean, default: false, description: As for csv2json }
   - { name: unguard, type: boolean, description: As for csv2json }

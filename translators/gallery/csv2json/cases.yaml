@@ -39,8 +39,8 @@
 - name: columns of one name keep all their values
   input: "a,a,a_2,a\n1,2,3,4\n"
   output: "[\n{\"a\":\"1\",\"a_2\":\"2\",\"a_2_2\":\"3\",\"a_3\":\"4\"}\n]\n"
-- name: control characters are escaped, and what is not UTF-8 is replaced
-  with: { header: false }
+- name: control characters are escaped, and bytes that are not of the encoding are replaced
+  with: { header: false, encoding: utf-8 }
   inputBase64: IgEJXCIs/0H/Cg==
   output: "[\n[\"\\u0001\\t\\\\\",\"\uFFFDA\uFFFD\"]\n]\n"
 - name: a row that is too short for its header is an error with its line
@@ -231,13 +231,10 @@
     {"a":1234,"b":7.25,"c":"1.2.2026"}
     ]
   message: "decimal comma"
-- name: a point that may part thousands is noted
+- name: a point that may part thousands fails
   with: { types: true }
   input: "a;b\n1.234;2\n"
-  output: |
-    [
-    {"a":1.234,"b":2}
-    ]
+  fails: true
   message: "decimal=comma"
 - name: a repeated header is left out
   input: "a,b\n1,2\n\uFEFFa,b\n1,2\n"
@@ -294,3 +291,37 @@
   with: { unguard: false }
   input: "a\n'=1\n"
   output: "[\n{\"a\":\"'=1\"}\n]\n"
+- name: a file from a Russian Windows needs no parameter
+  inputBase64: yOz/O8Pu8O7kDQrI4uDt7uI7zO7x6uLgDQo=
+  output: "[\n{\"Имя\":\"Иванов\",\"Город\":\"Москва\"}\n]\n"
+  message: windows-1251
+- name: one bad byte leaves the rest of a file in UTF-8
+  inputBase64: YQrQnNC+0YHQutCy0LAK0IHQtiDpCg==
+  output: "[\n{\"a\":\"Москва\"},\n{\"a\":\"Ёж é\"}\n]\n"
+- name: with tabs, two stray quotes do not swallow the rows between them
+  input: "n\titem\n1\t\"Nordic\n2\tchair\n3\t27\"\n"
+  fails: true
+  message: quotes=false reads them as rows
+- name: quotes=true settles that they are one field
+  with: { quotes: true }
+  input: "n\titem\n1\t\"a\n2\tb\"\n"
+  output: "[\n{\"n\":\"1\",\"item\":\"a\\n2\\tb\"}\n]\n"
+- name: with commas, such a field is valid CSV
+  input: "n,item\n1,\"a\n2,b\"\n"
+  output: "[\n{\"n\":\"1\",\"item\":\"a\\n2,b\"}\n]\n"
+- name: quotes that do not enclose the whole field are a part of it
+  input: "n,item\n1,\"Nordic\" shelf\n"
+  output: "[\n{\"n\":\"1\",\"item\":\"\\\"Nordic\\\" shelf\"}\n]\n"
+- name: of two delimiters that fit equally, none is guessed
+  input: "a;b|c\nx;y|z,w,v\n"
+  fails: true
+  message: Two delimiters fit
+- name: an empty line in a single column may be a cell
+  input: "a\nx\n\ny\n"
+  fails: true
+  message: tidy=true
+- name: an amount whose mark nothing explains is not guessed
+  with: { types: true }
+  input: "a;b\nx;1.234\n"
+  fails: true
+  message: decimal=point or decimal=comma

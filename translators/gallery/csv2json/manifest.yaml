@@ -30,8 +30,7 @@ parameters:
     description: The decimal mark, for types=true; without, it is sniffed
   - name: quotes
     type: boolean
-    default: true
-    description: Whether fields may stand in quotes; if not, a quote is an ordinary character
+    description: Whether fields may stand in quotes, as they may by default; if not, a quote is an ordinary character
   - name: tidy
     type: boolean
     default: false

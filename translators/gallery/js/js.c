@@ -148,6 +148,20 @@ HOST(decode) {
   return is_utf8(bytes, size) ? JS_NewStringLen(context, (const char *)bytes, size) : JS_UNDEFINED;
 }
 
+// Of legacy/src/lib.rs.
+char *decode_legacy(const uint8_t *sample, size_t sample_size, const uint8_t *bytes, size_t *size);
+
+HOST(decodeLegacy) {
+  size_t sample_size, size;
+  const uint8_t *sample = JS_GetUint8Array(context, &sample_size, args[0]);
+  const uint8_t *bytes = JS_GetUint8Array(context, &size, args[1]);
+  if (!sample || !bytes) return JS_EXCEPTION;
+  char *text = decode_legacy(sample, sample_size, bytes, &size);
+  JSValue string = JS_NewStringLen(context, text, size);
+  free(text);
+  return string;
+}
+
 HOST(encode) {
   size_t size;
   const char *text = JS_ToCStringLen(context, &size, args[0]);
@@ -292,7 +306,7 @@ static const JSCFunctionListEntry FUNCTIONS[] = {
     ROW(read, 3),     ROW(write, 2),       ROW(open, 1),    ROW(close, 1),  ROW(size, 1),   ROW(list, 1),
     ROW(args, 0),     ROW(environment, 0), ROW(decode, 1),  ROW(encode, 1), ROW(random, 1), ROW(check, 2),
     ROW(evaluate, 2), ROW(load, 2),        ROW(runJobs, 0), ROW(exit, 1),   ROW(listen, 3), ROW(library, 1),
-    ROW(skip, 1),     ROW(lastMatch, 0),
+    ROW(skip, 1),     ROW(lastMatch, 0), ROW(decodeLegacy, 2),
 };
 
 // Returns, if all went well. Else it says why: the runtime is broken, or there is no memory to report an error with.

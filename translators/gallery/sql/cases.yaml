@@ -101,10 +101,10 @@
   input: "id,ref\n1,2\n2,x\n3,y\n"
   output: "n\n1\n"
   message: "\"ref\" is text"
-- name: a sum of texts is noted, also by an alias
+- name: a sum of texts is refused, also by an alias
   with: { query: "select sum(x) s from (select w as x from input)" }
   input: "w\n2 kg\n500 g\n"
-  output: "s\n502.0\n"
+  fails: true
   message: "\"2 kg\""
 - name: two currencies are no numbers
   with: { query: "select count(*) n from input" }

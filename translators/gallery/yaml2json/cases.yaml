@@ -24,10 +24,10 @@
   input: "a: 1\nmode: 0644\n"
   output: "{\"a\":1,\"mode\":644}\n"
   message: Line 2 has a number with a leading zero
-- name: a tag is noted
+- name: a tag is not left out unasked
   input: "!Ref bucket"
-  output: "\"bucket\"\n"
-  message: has a tag
+  fails: true
+  message: strip=true
 - name: infinity becomes a string
   input: "-.inf"
   output: "\"-.inf\"\n"
@@ -147,12 +147,12 @@
   edit: "{\"a\":{\"p\":1,\"q\":1},\"b\":{\"p\":1,\"q\":2}}\n"
   saved: "a: &x {p: 1, q: 1}\nb:\n  <<: *x\n  q: 2\n"
 - name: a tagged value keeps its type
-  with: { compact: true }
+  with: { compact: true, strip: true }
   input: "a: !Ref b\n"
   edit: "{\"a\":1}\n"
   refused: "tag !Ref"
 - name: a copy would lose its tag
-  with: { compact: true }
+  with: { compact: true, strip: true }
   input: "a: {b: !Ref c}\n"
   edit: "{\"a\":{\"b\":\"c\"},\"d\":{\"b\":\"c\"}}\n"
   refused: "without its tag"
@@ -178,7 +178,7 @@
   saved: "z: >-\n  y\na: 1\n"
   readsBack: "{\"z\":\"y\",\"a\":1}\n"
 - name: a key that is renamed and put last keeps its tag
-  with: { compact: true }
+  with: { compact: true, strip: true }
   input: "a: !Ref x\nb: 1\n"
   edit: "{\"b\":1,\"c\":\"x\"}\n"
   saved: "b: 1\nc: !Ref x\n"

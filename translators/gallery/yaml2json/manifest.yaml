@@ -13,5 +13,8 @@ parameters:
     type: string
     plain: true
     description: "The input's encoding, as windows-1250 or shift_jis; without, it is sniffed"
+  - name: strip
+    type: boolean
+    description: Whether tags such as !Ref are left out; without, they are an error
 limits: { memory: 1GiB, time: 60s, output: 4GiB }
 capabilities: []

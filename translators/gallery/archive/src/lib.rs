@@ -6,7 +6,7 @@ mod names;
 use filter::{Failure, Parameters};
 
 pub use decoders::{bzip2, lzma, xz, zstd};
-pub use names::{Fallback, Names};
+pub use names::Names;
 
 /// Data of this size is unpacked in a moment, however well it was compressed.
 const HARMLESS_BYTES: u64 = 256 << 20;

@@ -1,43 +1,52 @@
 //! Decodes the names of members where the archive does not say how they are encoded.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 
-use encoding_rs::{SHIFT_JIS, WINDOWS_1252};
+use encoding_rs::{
+    WINDOWS_1250, WINDOWS_1252, WINDOWS_1253, WINDOWS_1254, WINDOWS_1255, WINDOWS_1256, WINDOWS_1257,
+};
 use filter::{Encoding, Failure, Parameters};
+use oem_cp::code_table::DECODING_TABLE_CP_MAP;
 
-/// The upper half of code page 437, which the Encoding Standard leaves out.
-const CP437: &str = "ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜ¢£¥₧ƒáíóúñÑªº¿⌐¬½¼¡«»░▒▓│┤╡╢╖╕╣║╗╝╜╛┐\
-    └┴┬├─┼╞╟╚╔╩╦╠═╬╧╨╤╥╙╘╒╓╫╪┘┌█▄▌▐▀αßΓπΣσµτΦΘΩδ∞φε∩≡±≥≤⌠⌡÷≈°∙·√ⁿ²■\u{a0}";
+/// The code pages of DOS that the detector does not know, each with the encoding of Windows that has the same letters.
+/// 850 has those of 437 in the same places.
+const DOS_PAGES: [(u16, &encoding_rs::Encoding); 7] = [
+    (850, WINDOWS_1252),
+    (852, WINDOWS_1250),
+    (857, WINDOWS_1254),
+    (775, WINDOWS_1257),
+    (862, WINDOWS_1255),
+    (737, WINDOWS_1253),
+    (720, WINDOWS_1256),
+];
 
-/// The encoding of names that are neither UTF-8 nor Japanese.
 #[derive(Clone, Copy)]
-pub enum Fallback {
-    Cp437,
+enum Page {
+    Dos(u16),
     Named(&'static encoding_rs::Encoding),
 }
 
-impl Fallback {
-    pub const LATIN: Self = Self::Named(WINDOWS_1252);
-}
-
 pub struct Names {
-    encoding: Fallback,
-    /// The parameter `encoding` has settled it.
-    is_given: bool,
-    /// Names that were not UTF-8, and how many of them look Japanese.
-    legacy: usize,
-    japanese: usize,
-    is_shift_jis_possible: bool,
+    /// By the parameter `encoding`.
+    given: Option<Page>,
+    /// Windows writes the names of a zip archive in the code page of DOS.
+    may_be_dos: bool,
+    /// The first names that were not UTF-8, one a line.
+    evidence: Vec<u8>,
+    /// Decided at the first `decode` that needs it, so that all names of a folder agree.
+    detected: Cell<Option<Page>>,
 }
 
 impl Names {
-    pub fn new(parameters: &Parameters, fallback: Fallback) -> Result<Self, Failure> {
+    pub fn new(parameters: &Parameters, may_be_dos: bool) -> Result<Self, Failure> {
         let label = parameters.text("encoding").unwrap_or("auto").to_ascii_lowercase();
-        let given = match label.as_str() {
-            "auto" => None,
-            "cp437" | "ibm437" | "437" => Some(Fallback::Cp437),
+        let dos = label.trim_start_matches("cp").trim_start_matches("ibm").parse().ok();
+        let given = match dos.filter(|number| DECODING_TABLE_CP_MAP.contains_key(number)) {
+            _ if label == "auto" => None,
+            Some(number) => Some(Page::Dos(number)),
             _ => match Encoding::given(parameters) {
-                Ok(Encoding::Named(encoding)) => Some(Fallback::Named(encoding)),
+                Ok(Encoding::Named(encoding)) => Some(Page::Named(encoding)),
                 _ => {
                     return Err(Failure::parameters(format!(
                         "Parameter encoding is auto, or a name like cp437, shift_jis, gbk, euc-kr or cp866, not {label:?}"
@@ -45,55 +54,74 @@ impl Names {
                 }
             },
         };
-        let encoding = given.unwrap_or(fallback);
-        Ok(Self { encoding, is_given: given.is_some(), legacy: 0, japanese: 0, is_shift_jis_possible: true })
+        Ok(Self { given, may_be_dos, evidence: Vec::new(), detected: Cell::new(None) })
     }
 
-    /// Counts a name as evidence. The more names come before the first `decode`, the better the guess.
+    /// Whether the name's encoding has to be detected, and that has not happened yet.
+    pub fn awaits_evidence(&self, name: &[u8]) -> bool {
+        self.given.or(self.detected.get()).is_none() && str::from_utf8(name).is_err()
+    }
+
+    /// Takes a name as evidence. Call it for all names before the first `decode`.
     pub fn observe(&mut self, name: &[u8]) {
-        if self.is_given || str::from_utf8(name).is_ok() {
-            return;
+        if self.awaits_evidence(name) && self.evidence.len() < legacy::EVIDENCE_BYTES {
+            self.evidence.extend_from_slice(name);
+            self.evidence.push(b'\n');
         }
-        self.legacy += 1;
-        let text = SHIFT_JIS.decode_without_bom_handling_and_without_replacement(name).unwrap_or_default();
-        self.is_shift_jis_possible &= !text.is_empty();
-        self.japanese += usize::from(looks_japanese(&text));
     }
 
     pub fn decode<'a>(&self, name: &'a [u8]) -> Cow<'a, str> {
-        match (str::from_utf8(name), self.guess()) {
-            (Ok(text), _) if !self.is_given || text.is_ascii() => text.into(),
-            (_, Fallback::Named(encoding)) => encoding.decode_without_bom_handling(name).0,
-            (_, Fallback::Cp437) => {
-                let upper = |byte: u8| CP437.chars().nth(usize::from(byte.checked_sub(128)?));
-                name.iter().map(|&byte| upper(byte).unwrap_or(byte.into())).collect()
-            }
+        match str::from_utf8(name) {
+            Ok(text) if self.given.is_none() || text.is_ascii() => text.into(),
+            _ => match self.page() {
+                Page::Named(encoding) => encoding.decode_without_bom_handling(name).0,
+                Page::Dos(number) => from_dos(name, number).into(),
+            },
         }
     }
 
-    /// Tells the user of a guess.
+    /// Tells the user what was detected.
     pub fn note(&self) {
-        if self.legacy > 0 {
-            let name = match self.guess() {
-                Fallback::Cp437 => "CP437",
-                Fallback::Named(encoding) => encoding.name(),
-            };
-            eprintln!("Names that are not UTF-8 were read as {name}; encoding=NAME chooses another encoding");
-        }
+        let name = match self.detected.get() {
+            None => return,
+            Some(Page::Dos(number)) => format!("CP{number}"),
+            Some(Page::Named(encoding)) => encoding.name().into(),
+        };
+        eprintln!("Names that are not UTF-8 were read as {name}; encoding=NAME chooses another encoding");
     }
 
-    fn guess(&self) -> Fallback {
-        let is_japanese = self.is_shift_jis_possible && self.japanese * 2 >= self.legacy.max(1);
-        if is_japanese { Fallback::Named(SHIFT_JIS) } else { self.encoding }
+    fn page(&self) -> Page {
+        self.given.or(self.detected.get()).unwrap_or_else(|| {
+            let page = self.detect();
+            self.detected.set(Some(page));
+            page
+        })
+    }
+
+    /// For a code page of DOS, the detector is asked whether it recognises the same letters in the encoding of Windows.
+    fn detect(&self) -> Page {
+        let plain = legacy::detect(&self.evidence);
+        if !self.may_be_dos || plain == encoding_rs::IBM866 {
+            return Page::Named(plain);
+        }
+        let fits = |(number, twin): &&(u16, &'static encoding_rs::Encoding)| {
+            let text = from_dos(&self.evidence, *number);
+            let (bytes, _, has_other_letters) = twin.encode(&text);
+            // Under a wrong code page, some letters become signs.
+            let has_signs =
+                text.chars().any(|one| !one.is_ascii() && !one.is_alphabetic() && !"°§«»´".contains(one));
+            !has_other_letters && !has_signs && legacy::detect(&bytes) == *twin
+        };
+        // In these languages, DOS and Windows have the same code page.
+        let is_shared = !plain.is_single_byte() || plain == encoding_rs::WINDOWS_874;
+        match DOS_PAGES.iter().find(fits) {
+            Some((number, _)) => Page::Dos(*number),
+            None if is_shared => Page::Named(plain),
+            None => Page::Dos(850),
+        }
     }
 }
 
-/// An accented letter and its neighbour can pass for one kanji. Two in a row hardly occur by chance, whereas Chinese,
-/// Korean and Russian names give half-width katakana.
-fn looks_japanese(text: &str) -> bool {
-    let is_wide =
-        |char| matches!(char, '\u{3000}'..='\u{30ff}' | '\u{4e00}'..='\u{9fff}' | '\u{ff01}'..='\u{ff5e}');
-    let has_pair =
-        text.chars().zip(text.chars().skip(1)).any(|(left, right)| is_wide(left) && is_wide(right));
-    has_pair && !text.chars().any(|char| matches!(char, '\u{ff61}'..='\u{ff9f}' | '\u{e000}'..='\u{f8ff}'))
+fn from_dos(bytes: &[u8], number: u16) -> String {
+    DECODING_TABLE_CP_MAP[&number].decode_string_lossy(bytes)
 }

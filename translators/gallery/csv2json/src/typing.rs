@@ -28,7 +28,7 @@ impl Typing {
             columns.resize_with(columns.len().max(row.width()), Evidence::default);
             columns.iter_mut().zip(row.texts()).for_each(|(column, cell)| column.add(cell));
         }
-        let types = types_of(&columns, &names, delimiter, options.decimal_mark, notes);
+        let types = types_of(&columns, &names, delimiter, options.decimal_mark, notes)?;
         let types = types
             .into_iter()
             .zip(&columns)
@@ -68,7 +68,9 @@ impl Typing {
         self.types.resize(self.types.len().max(column + 1), None);
         if !evidence.is_empty() {
             self.types[column] =
-                types_of(&[evidence], &[self.name(column)], self.delimiter, self.given_mark, notes).pop();
+                types_of(&[evidence], &[self.name(column)], self.delimiter, self.given_mark, notes)
+                    // The cell stays text, and a later one may decide.
+                    .map_or(None, |mut types| types.pop());
         }
         self.types[column]
     }

@@ -100,7 +100,7 @@ impl<R: Read> Source<R> {
                 None => (1..=width).map(|number| format!("column{number}")).collect(),
             };
         }
-        table.find_types(delimiter, &self.options, &notes);
+        table.find_types(delimiter, &self.options, &notes)?;
         Ok(table)
     }
 

@@ -103,10 +103,15 @@ impl Table {
         }
     }
 
-    pub(crate) fn find_types(&mut self, delimiter: u8, options: &Options, notes: &Notes) {
+    pub(crate) fn find_types(
+        &mut self,
+        delimiter: u8,
+        options: &Options,
+        notes: &Notes,
+    ) -> std::io::Result<()> {
         self.types = vec![Type::Text; self.names.len()];
         if !options.types {
-            return;
+            return Ok(());
         }
         self.note_totals(notes);
         let mut columns: Vec<Evidence> = self.names.iter().map(|_| Evidence::default()).collect();
@@ -115,7 +120,7 @@ impl Table {
                 if cell.form == Form::JsonNumber { evidence.add_number() } else { evidence.add(cell.text) }
             }
         }
-        self.types = types_of(&columns, &self.names, delimiter, options.decimal_mark, notes);
+        self.types = types_of(&columns, &self.names, delimiter, options.decimal_mark, notes)?;
         for (at, kind) in
             self.types.iter().enumerate().filter(|(_, kind)| !matches!(kind, Type::Text | Type::Code))
         {
@@ -130,5 +135,6 @@ impl Table {
                 ));
             }
         }
+        Ok(())
     }
 }

@@ -116,17 +116,18 @@ impl Evidence {
     }
 }
 
-/// The types of a file's columns. `given` is the parameter decimal. Every guess gets a note.
+/// The types of a file's columns. `given` is the parameter decimal. An amount such as 1,234 is an error if nothing tells its meaning.
 pub fn types_of(
     columns: &[Evidence],
     names: &[String],
     delimiter: u8,
     given: Option<char>,
     notes: &Notes,
-) -> Vec<Type> {
+) -> std::io::Result<Vec<Type>> {
     let has = |mark: &char| columns.iter().any(|column| column.mark() == Some(*mark));
     let usual = ['.', ','].into_iter().find(has).filter(|mark| *mark as u8 != delimiter);
     let mut readings = Vec::new();
+    let mut doubt = None;
     let types = columns.iter().enumerate().map(|(at, column)| {
         let name = names.get(at).map_or_else(|| (at + 1).to_string(), |name| format!("{name:?}"));
         let currency = match column.currencies[..] {
@@ -146,6 +147,17 @@ pub fn types_of(
         let is_localized = delimiter == b';'
             && column.ambiguous.as_ref().is_some_and(|cell| cell.contains(',') || currency == "€");
         let mark = given.or(column.mark()).or(usual).or(is_localized.then_some(','));
+        // Only the other mark is in doubt: programs write a decimal point, and a sheet with semicolons has decimal commas.
+        let doubtful = match delimiter {
+            b';' => ".",
+            b'\t' | b'|' => ",",
+            _ => "",
+        };
+        if let Some(cell) = column.ambiguous.as_ref().filter(|cell| mark.is_none() && cell.contains(|letter| doubtful.contains(letter))) {
+            doubt.get_or_insert(format!(
+                "{cell:.40} in the column {name} may have decimals or thousands: write decimal=point or decimal=comma"
+            ));
+        }
         let found = Type::Number(mark.unwrap_or('.'), currency);
         let is_unsure = mark == Some(',')
             || (delimiter != b',' && mark.is_none())
@@ -160,6 +172,9 @@ pub fn types_of(
         found
     });
     let types: Vec<Type> = types.collect();
+    if let Some(doubt) = doubt {
+        return Err(std::io::Error::other(doubt));
+    }
     if !readings.is_empty() {
         notes.say(&format!(
             "Amounts were read like {}{}; decimal=comma or decimal=point says whether they have a decimal comma",
@@ -167,7 +182,7 @@ pub fn types_of(
             if readings.len() > 5 { ", and so on" } else { "" }
         ));
     }
-    types
+    Ok(types)
 }
 
 /// The note for the first cell that does not have the type of its column. `place` is as "Line 3".

@@ -1,14 +1,18 @@
-//! Text as people save it, read as UTF-8. Each guess is noted on standard error.
+//! Text as people save it, read as UTF-8. A detected encoding is noted on standard error.
 
 use std::io::{self, BufRead, Read};
 use std::ops::Range;
 
-use encoding_rs::{Decoder, UTF_8, WINDOWS_1252};
+use encoding_rs::{Decoder, UTF_8};
+use legacy::{Evidence, Legacy};
 use memchr::{memchr, memrchr2};
 
 use crate::encoding::{Encoding, container, is_binary, unmarked_utf16};
 use crate::inputs::Inputs;
 use crate::{BUFFER_BYTES, Failure, Parameters, fill, read_all};
+
+/// How far a file is read ahead for more lines that tell its encoding.
+const AHEAD_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// All of the input as valid UTF-8 without byte order marks, by the parameter `encoding` if the module has one.
 pub fn read_text(parameters: &Parameters, input: &mut impl Read) -> Result<Vec<u8>, Failure> {
@@ -19,9 +23,9 @@ pub fn read_text(parameters: &Parameters, input: &mut impl Read) -> Result<Vec<u
 /// What a module needs of its text. UTF-16, UTF-32 and an encoding that was given are decoded for all.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Reading {
-    /// Valid UTF-8, for a parser. A line that is not UTF-8 is read as windows-1252. An archive is an error.
+    /// Valid UTF-8, for a parser. Another encoding is detected. An archive is an error.
     Unicode,
-    /// Lines that end with LF. A line that is not UTF-8 is read as windows-1252. Binary files pass unchanged.
+    /// Lines that end with LF. Another encoding is detected. Binary files pass unchanged.
     Letters,
     /// Lines that end with LF. Bytes that are not UTF-8 pass unchanged.
     Lines,
@@ -29,9 +33,13 @@ pub enum Reading {
 
 enum Decoding {
     Unchanged,
-    Utf8OrWindows1252,
+    /// Until a byte shows otherwise.
+    Utf8,
+    Detected(Legacy),
     Named(Decoder),
-    Utf32 { big_endian: bool },
+    Utf32 {
+        big_endian: bool,
+    },
 }
 
 /// Reads the files of the input one at a time, each in its own encoding.
@@ -108,9 +116,12 @@ impl<R: Read> Text<R> {
             Some(decoding) => (decoding, 0),
             None => self.sniff(filled)?,
         };
-        let goes_by_lines = matches!(decoding, Decoding::Utf8OrWindows1252) && !self.file.is_ended;
+        let goes_by_lines = matches!(decoding, Decoding::Utf8 | Decoding::Detected(_)) && !self.file.is_ended;
         let end = if goes_by_lines { whole_lines(&self.raw) } else { filled };
         self.file.held = end..filled;
+        if matches!(decoding, Decoding::Utf8) && simdutf8::basic::from_utf8(&self.raw[start..end]).is_err() {
+            decoding = Decoding::Detected(self.detect(start..end, filled)?);
+        }
         self.decode(&mut decoding, start..end);
         self.file.decoding = Some(decoding);
         if self.reading != Reading::Unicode && !self.file.is_binary {
@@ -151,14 +162,39 @@ impl<R: Read> Text<R> {
             }
             Encoding::Auto if !is_binary(bytes) => match self.reading {
                 Reading::Lines => Decoding::Unchanged,
-                _ => Decoding::Utf8OrWindows1252,
+                _ => Decoding::Utf8,
             },
             Encoding::Auto | Encoding::Bytes => {
                 self.file.is_binary = true;
-                if self.reading == Reading::Unicode { named(UTF_8) } else { Decoding::Unchanged }
+                match (self.reading, encoding) {
+                    (Reading::Unicode, Encoding::Auto) => Decoding::Utf8,
+                    (Reading::Unicode, _) => named(UTF_8),
+                    _ => Decoding::Unchanged,
+                }
             }
         };
         Ok((decoding, start))
+    }
+
+    /// One answer holds for the rest of the file, and a block may have only one word beyond ASCII. So this looks further.
+    fn detect(&mut self, lines: Range<usize>, filled: usize) -> io::Result<Legacy> {
+        let mut evidence = Evidence::default();
+        evidence.add(&self.raw[lines.clone()]);
+        let mut ahead = self.raw[lines.end..filled].to_vec();
+        let (held, mut seen, mut is_ended) = (ahead.len(), 0, self.file.is_ended);
+        while !is_ended && !evidence.is_enough() && ahead.len() < AHEAD_BYTES_MAX {
+            let len = ahead.len();
+            ahead.resize(len + BUFFER_BYTES, 0);
+            let count = fill(&mut self.inputs, &mut ahead[len..])?;
+            ahead.truncate(len + count);
+            is_ended = count < BUFFER_BYTES;
+            let end = if is_ended { ahead.len() } else { seen + whole_lines(&ahead[seen..]) };
+            evidence.add(&ahead[seen..end]);
+            seen = end;
+        }
+        ahead.drain(..held);
+        self.inputs.put_back(ahead);
+        Ok(evidence.decide())
     }
 
     fn decode(&mut self, decoding: &mut Decoding, range: Range<usize>) {
@@ -166,13 +202,12 @@ impl<R: Read> Text<R> {
         let replaced = |name: &str| format!("The input has bytes that are not {name}: they became U+FFFD");
         into.clear();
         let note = match decoding {
-            Decoding::Utf8OrWindows1252 if simdutf8::basic::from_utf8(bytes).is_err() => {
-                decode_lines(bytes, into);
-                Some(
-                    "The input is not UTF-8 and was read as windows-1252; encoding=NAME names another".into(),
-                )
+            Decoding::Detected(legacy) => {
+                legacy.decode(bytes, into);
+                let name = legacy.encoding.name();
+                Some(format!("The input is not UTF-8 and was read as {name}; encoding=NAME names another"))
             }
-            Decoding::Unchanged | Decoding::Utf8OrWindows1252 => {
+            Decoding::Unchanged | Decoding::Utf8 => {
                 (self.file.ready, self.file.is_decoded) = (range, false);
                 return;
             }
@@ -263,27 +298,6 @@ impl<R: Read> Read for Joined<R> {
 fn whole_lines(block: &[u8]) -> usize {
     let last_character = || (block.len() - 4..block.len()).rfind(|at| block[*at] & 0xc0 != 0x80);
     memrchr2(b'\n', b'\r', block).map(|at| at + 1).or_else(last_character).unwrap_or(block.len())
-}
-
-/// Decides line by line, as logs and joined files mix encodings. Byte by byte would misread `ß“`, which in
-/// windows-1252 happens to be valid UTF-8.
-fn decode_lines(bytes: &[u8], into: &mut Vec<u8>) {
-    let windows = |bytes| WINDOWS_1252.decode_without_bom_handling(bytes).0;
-    for line in bytes.split_inclusive(|byte| matches!(byte, b'\n' | b'\r')) {
-        let (mut valid, mut invalid) = (0, 0);
-        for chunk in line.utf8_chunks() {
-            valid += chunk.valid().bytes().filter(|byte| *byte >= 0xc0).count();
-            invalid += usize::from(!chunk.invalid().is_empty());
-        }
-        if invalid >= valid {
-            into.extend_from_slice(windows(line).as_bytes());
-            continue;
-        }
-        for chunk in line.utf8_chunks() {
-            into.extend_from_slice(chunk.valid().as_bytes());
-            into.extend_from_slice(windows(chunk.invalid()).as_bytes());
-        }
-    }
 }
 
 /// True if something was replaced.

@@ -15,6 +15,8 @@ interface Host {
   environment(): string[];
   /** Undefined unless the bytes are UTF-8. */
   decode(bytes: Uint8Array): string | undefined;
+  /** The name of the encoding that `sample` has, a line feed, and the text. */
+  decodeLegacy(sample: Uint8Array, bytes: Uint8Array): string;
   /** The text must have no lone surrogate. */
   encode(text: string): Uint8Array<ArrayBuffer>;
   random(into: Uint8Array): void;

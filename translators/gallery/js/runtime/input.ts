@@ -161,18 +161,19 @@ export class Input {
   /** The text in pieces that end with a line. */
   *#blocks(): Generator<string> {
     let rest: Uint8Array[] = [];
-    let textOf = fileText;
+    let textOf: typeof narrowText = fileText;
+    const earlier: Uint8Array[] = [];
     let isWide: boolean | undefined;
     for (const chunk of this.chunks()) {
       isWide ??= wideEncoding(chunk) !== undefined;
       const end = isWide ? 0 : chunk.lastIndexOf(NEWLINE) + 1;
       if (end > 0) {
-        yield textOf(joined([...rest, chunk.subarray(0, end)]));
+        yield textOf(joined([...rest, chunk.subarray(0, end)]), earlier);
         [rest, textOf] = [[], narrowText];
       }
       rest.push(chunk.subarray(end));
     }
-    yield textOf(joined(rest));
+    yield textOf(joined(rest), earlier);
   }
 
   /** Undefined for a stream. Behind further inputs the offsets would be wrong, so the rest is read as a stream too. */
@@ -210,24 +211,26 @@ function wideEncoding([first, second]: Uint8Array): "utf-16le" | "utf-16be" | un
 }
 
 /** Without its byte order mark. */
-function fileText(bytes: Uint8Array): string {
+function fileText(bytes: Uint8Array, earlier: Uint8Array[] = []): string {
   const wide = wideEncoding(bytes);
   if (wide) return decode(bytes.subarray(2), wide);
-  return narrowText(bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes);
+  return narrowText(
+    bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes,
+    earlier,
+  );
 }
 
+const SAMPLE_PIECES_MAX = 16;
 let isNoted = false;
 
-/** As the gallery's other modules do, it takes the lines that are not UTF-8 for windows-1252. */
-function narrowText(bytes: Uint8Array): string {
+/** As in the gallery's other modules, an encoding other than UTF-8 is detected. `earlier` collects the file's pieces that have told it. */
+function narrowText(bytes: Uint8Array, earlier: Uint8Array[]): string {
   const whole = host.decode(bytes);
   if (whole !== undefined) return whole;
-  if (!isNoted) host.write(STDERR, "The input is not UTF-8 and was read as windows-1252\n");
+  if (earlier.length < SAMPLE_PIECES_MAX) earlier.push(bytes);
+  const answer = host.decodeLegacy(joined(earlier), bytes);
+  const name = answer.slice(0, answer.indexOf("\n"));
+  if (!isNoted) host.write(STDERR, `The input is not UTF-8 and was read as ${name}\n`);
   isNoted = true;
-  const lines: string[] = [];
-  for (let at = 0; at < bytes.length;) {
-    const line = bytes.subarray(at, at = bytes.indexOf(NEWLINE, at) + 1 || bytes.length);
-    lines.push(host.decode(line) ?? decode(line, "windows-1252"));
-  }
-  return lines.join("");
+  return answer.slice(name.length + 1);
 }

@@ -59,7 +59,7 @@ impl<'a> Column<'a> {
         parts: Vec<(&'a Table, usize)>,
         uses: &[Use],
         query: &Query,
-    ) -> Self {
+    ) -> Result<Self, Failure> {
         let mut column = Self {
             table,
             name,
@@ -78,14 +78,14 @@ impl<'a> Column<'a> {
                     uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
                         && !uses.iter().any(|one| matches!(one, Use::Shown | Use::Text))
                         && !query.strings().any(is_missing);
-                column.note_strays(uses);
+                column.check_strays(uses, query)?;
                 column.keep_spellings(uses, query);
                 column.writes_points = !column.is_clear_as_written(query);
             }
-            Storage::Mixed => column.note_text(uses),
+            Storage::Mixed => column.check_text(uses, query)?,
             _ => {}
         }
-        column
+        Ok(column)
     }
 
     /// Makes a column of written dates sort by date. Fails if the query needs that order, and a date has several readings.
@@ -120,7 +120,7 @@ impl<'a> Column<'a> {
         if self.storage == Storage::Text
             || uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
         {
-            self.note_text(uses);
+            self.check_text(uses, query)?;
         }
         Ok(self)
     }
@@ -327,16 +327,20 @@ impl<'a> Column<'a> {
         twins
     }
 
-    fn note_strays(&self, uses: &[Use]) {
-        if uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared | Use::Other))
-            && let Some(cell) =
-                self.cells().find(|cell| cell.literal().is_none() && self.stored(*cell) != ValueRef::Null)
-        {
-            eprintln!(
-                "In the column {0:?}, '{1:.40}' is greater than any number, and counts as its first digits or as 0; nullif({0:?}, '{1:.40}') leaves it out",
-                self.name, cell.text
-            );
+    fn check_strays(&self, uses: &[Use], query: &Query) -> Result<(), Failure> {
+        if !uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared | Use::Other)) {
+            return Ok(());
         }
+        let strays =
+            || self.cells().filter(|cell| cell.literal().is_none() && self.stored(*cell) != ValueRef::Null);
+        let Some(cell) = strays().find(|cell| !is_named(*cell, query)).or_else(|| strays().next()) else {
+            return Ok(());
+        };
+        let message = format!(
+            "In the column {0:?}, '{1:.40}' is greater than any number, and counts as its first digits or as 0; nullif({0:?}, '{1:.40}') leaves it out",
+            self.name, cell.text
+        );
+        refuse_or_note(message, is_computed_with(cell, uses, query))
     }
 
     fn note_differing_files(&self, uses: &[Use]) {
@@ -363,7 +367,7 @@ impl<'a> Column<'a> {
     }
 
     /// SQLite takes the digits at the start of a text, or 0, and says nothing.
-    fn note_text(&self, uses: &[Use]) {
+    fn check_text(&self, uses: &[Use], query: &Query) -> Result<(), Failure> {
         let texts = || self.cells().filter(|cell| matches!(self.stored(*cell), ValueRef::Text(_)));
         let example = if uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared)) {
             texts()
@@ -375,14 +379,32 @@ impl<'a> Column<'a> {
         } else {
             None
         };
-        if let Some(cell) = example {
-            eprintln!(
-                "The column {:?} is text, such as {:?}: it is compared as text, and counts as its first digits or as 0. replace() and cast() can make numbers of it",
-                self.name,
-                format!("{:.40}", cell.text)
-            );
-        }
+        let Some(cell) = example else { return Ok(()) };
+        let message = format!(
+            "The column {:?} is text, such as {:?}: it is compared as text, and counts as its first digits or as 0. replace() and cast() can make numbers of it",
+            self.name,
+            format!("{:.40}", cell.text)
+        );
+        refuse_or_note(message, number(cell.text).is_none() && is_computed_with(cell, uses, query))
     }
+}
+
+/// A query that names a text has dealt with it.
+fn is_named(cell: Cell, query: &Query) -> bool {
+    query.strings().any(|own| own == cell.text)
+}
+
+/// Whether the query would calculate with a text, for which SQLite makes a number up.
+fn is_computed_with(cell: Cell, uses: &[Use], query: &Query) -> bool {
+    uses.contains(&Use::Arithmetic) && !is_named(cell, query) && !query.has("typeof")
+}
+
+fn refuse_or_note(message: String, refuses: bool) -> Result<(), Failure> {
+    if refuses {
+        return Err(Failure::input(message));
+    }
+    eprintln!("{message}");
+    Ok(())
 }
 
 /// The order of `Storage::Spelled`. Texts come after numbers, as in SQLite.

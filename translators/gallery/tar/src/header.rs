@@ -68,9 +68,10 @@ pub fn read_header(stream: &mut Stream) -> io::Result<Option<Header>> {
         }
         if record == [0; RECORD_BYTES] && offset == first {
             if count == 0 {
-                eprintln!(
-                    "The archive has no end mark: it may be truncated, or the first of several volumes"
-                );
+                return Err(io::Error::new(
+                    ErrorKind::Unsupported,
+                    "The archive has no end mark: it may be truncated, or the first of several volumes",
+                ));
             }
             return Ok(None);
         }

@@ -7,10 +7,10 @@ mod header;
 mod stream;
 
 use std::fs::File;
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
 use std::process::ExitCode;
 
-use archive::{Fallback, Names, check_expansion};
+use archive::{Names, check_expansion};
 use filter::{BUFFER_BYTES, Failure, Output, Parameters};
 use tree::{Kind, Member, Wanted};
 
@@ -24,9 +24,11 @@ fn main() -> ExitCode {
 }
 
 fn list(parameters: &Parameters, input: &mut File, output: &mut Output) -> Result<(), Failure> {
+    let input = &*input;
     let mut listing = Listing {
+        input,
         stream: Stream::open(input, None)?,
-        names: Names::new(parameters, Fallback::LATIN)?,
+        names: Names::new(parameters, false)?,
         blocks: Blocks::default(),
         members: 0,
         special: 0,
@@ -48,6 +50,7 @@ fn list(parameters: &Parameters, input: &mut File, output: &mut Output) -> Resul
 }
 
 struct Listing<'a> {
+    input: &'a File,
     stream: Stream<'a>,
     names: Names,
     blocks: Blocks,
@@ -68,6 +71,9 @@ impl Listing<'_> {
             if !self.stream.is_plain() {
                 check_expansion(parameters, self.stream.file_bytes, header.end)?;
             }
+            if self.names.awaits_evidence(&header.path) {
+                self.observe_names(parameters)?;
+            }
             self.add(&header, start, output)?;
             self.stream.skip_to(header.end.next_multiple_of(RECORD_BYTES as u64)).map_err(damaged)?;
         }
@@ -79,9 +85,24 @@ impl Listing<'_> {
         Ok(())
     }
 
+    /// One name tells little about its encoding, so this reads the headers once more. The listing reports any damage.
+    fn observe_names(&mut self, parameters: &Parameters) -> io::Result<()> {
+        let position = self.input.stream_position()?;
+        self.input.rewind()?;
+        let mut stream = Stream::open(self.input, None)?;
+        while let Ok(Some(header)) = read_header(&mut stream) {
+            self.names.observe(&header.path);
+            let is_bomb =
+                !stream.is_plain() && check_expansion(parameters, stream.file_bytes, header.end).is_err();
+            if is_bomb || stream.skip_to(header.end.next_multiple_of(RECORD_BYTES as u64)).is_err() {
+                break;
+            }
+        }
+        self.input.seek(SeekFrom::Start(position)).map(drop)
+    }
+
     /// `start` is the offset of the member's first header.
     fn add(&mut self, header: &Header, start: u64, output: &mut Output) -> Result<(), Failure> {
-        self.names.observe(&header.path);
         let (path, target) = (self.names.decode(&header.path), self.names.decode(&header.target));
         let named = Member { path: &path, mtime: Some(header.mtime), ..Member::default() };
         let executable = header.mode & 0o111 != 0;

@@ -39,7 +39,7 @@ pub enum Kind {
 
 /// The root of each document.
 pub fn parse(text: &str) -> Result<Vec<Rc<Node>>, Failure> {
-    let mut loader = Loader::new(text);
+    let mut loader = Loader::new(text, true);
     let mut roots = Vec::new();
     while let Some((event, span)) = loader.next_root()? {
         roots.push(loader.node(event, span, 0)?);
@@ -53,13 +53,15 @@ pub struct Loader<'a> {
     anchors: HashMap<usize, Rc<Node>>,
     aliased_bytes: usize,
     notes: Notes,
+    /// Whether tags may be left out.
+    strips: bool,
 }
 
 impl<'a> Loader<'a> {
-    pub fn new(text: &'a str) -> Self {
+    pub fn new(text: &'a str, strips: bool) -> Self {
         // DOS programs end a file with Ctrl-Z.
         let parser = Parser::new_from_str(text.trim_end_matches('\x1a'));
-        Self { text, parser, anchors: HashMap::new(), aliased_bytes: 0, notes: Notes::default() }
+        Self { text, parser, anchors: HashMap::new(), aliased_bytes: 0, notes: Notes::default(), strips }
     }
 
     /// The first event of the next document.
@@ -105,7 +107,7 @@ impl<'a> Loader<'a> {
                 (Node { span, weight: target.weight, height: target.height, kind: Kind::Alias(target) }, 0)
             }
             Event::Scalar(text, style, anchor, tag) => {
-                self.note_tag(tag.as_deref(), span);
+                self.check_tag(tag.as_deref(), span)?;
                 let value = resolve(&text, style, tag.as_deref(), span.start.line(), &mut self.notes);
                 let weight = VALUE_BYTES + text.len();
                 (
@@ -117,7 +119,7 @@ impl<'a> Loader<'a> {
                 return Err(too_deep(span));
             }
             Event::SequenceStart(anchor, tag) | Event::MappingStart(anchor, tag) => {
-                self.note_tag(tag.as_deref(), span);
+                self.check_tag(tag.as_deref(), span)?;
                 let mut children = Vec::new();
                 span.end = loop {
                     match self.next()? {
@@ -153,10 +155,11 @@ impl<'a> Loader<'a> {
         Ok(node)
     }
 
-    pub fn note_tag(&mut self, tag: Option<&Tag>, span: Span) {
-        if tag.is_some_and(|tag| !tag.is_yaml_core_schema() && !tag.handle.is_empty()) {
-            self.notes.line(span.start.line(), "has a tag, which JSON cannot show: only its value was kept");
+    pub fn check_tag(&self, tag: Option<&Tag>, span: Span) -> Result<(), Failure> {
+        if self.strips || tag.is_none_or(|tag| tag.is_yaml_core_schema() || tag.handle.is_empty()) {
+            return Ok(());
         }
+        Err(refuse(span, "has a tag, which JSON cannot show: strip=true keeps only its value"))
     }
 }
 

@@ -10,8 +10,8 @@ use saphyr_parser::{Event, Span};
 use crate::document::{DEPTH_MAX, Loader, merged, repeated};
 
 /// The documents as jq prints them: indented by two blanks, or one a line.
-pub fn json_text(yaml: &str, compact: bool) -> Result<String, Failure> {
-    let mut writer = Writer { loader: Loader::new(yaml), compact };
+pub fn json_text(yaml: &str, compact: bool, strips: bool) -> Result<String, Failure> {
+    let mut writer = Writer { loader: Loader::new(yaml, strips), compact };
     let mut text = String::new();
     while let Some((event, span)) = writer.loader.next_root()? {
         writer.value(event, span, 0, &mut text)?;
@@ -42,11 +42,11 @@ impl<'a> Writer<'a> {
     ) -> Result<(), Failure> {
         match &event {
             Event::SequenceStart(0, tag) if depth < DEPTH_MAX => {
-                self.loader.note_tag(tag.as_deref(), span);
+                self.loader.check_tag(tag.as_deref(), span)?;
                 self.array(depth, text)
             }
             Event::MappingStart(0, tag) if depth < DEPTH_MAX => {
-                self.loader.note_tag(tag.as_deref(), span);
+                self.loader.check_tag(tag.as_deref(), span)?;
                 self.object(depth, text)
             }
             _ => {

@@ -21,13 +21,14 @@ use std::process::ExitCode;
 use data::each_text;
 
 fn main() -> ExitCode {
-    filter::run(&["compact", "encoding"], |parameters, input, output| {
+    filter::run(&["compact", "encoding", "strip"], |parameters, input, output| {
         if let Some(edit) = edit::Edit::asked()? {
             return inverse::save(parameters, &edit, input, output);
         }
         let compact = parameters.flag("compact")?;
+        let strips = parameters.flag("strip")?;
         each_text(parameters, input, |text| {
-            Ok(output.write_all(json_text::json_text(&text, compact)?.as_bytes())?)
+            Ok(output.write_all(json_text::json_text(&text, compact, strips)?.as_bytes())?)
         })
     })
 }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 
-use archive::{Fallback, Names};
+use archive::Names;
 use filter::{Failure, Output, Parameters, fill};
 use rawzip::extra_fields::ExtraFieldId;
 use rawzip::time::{UtcDateTime, ZipDateTimeKind};
@@ -25,7 +25,7 @@ const TRUNCATED: &str =
     "The zip archive is truncated, or is the first of several parts: the directory at its end is missing";
 
 pub fn list(parameters: &Parameters, input: &mut File, output: &mut Output) -> Result<(), Failure> {
-    let mut names = Names::new(parameters, Fallback::Cp437)?;
+    let mut names = Names::new(parameters, true)?;
     let input = &*input;
     let start = bytes_at(input, 0, 512)?;
     let mut buffer = vec![0; RECORD_BYTES_MAX];

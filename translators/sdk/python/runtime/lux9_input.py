@@ -8,10 +8,13 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import sys
 
 USING = "/using"
 UTF16_MARKS = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+# A word of another alphabet, or a byte that windows-1252 lacks.
+NOT_WESTERN = re.compile(rb"[\xa1-\xff]{4}|[\x81\x8d\x8f\x90\x9d]")
 
 # The contents of the further inputs that are single files, by their keys.
 single_inputs = {}
@@ -199,8 +202,13 @@ def decode_line(line):
     try:
         return line.decode()
     except UnicodeDecodeError:
+        if NOT_WESTERN.search(line):
+            raise ValueError(
+                'The input is neither UTF-8 nor windows-1252. Put "grep:^" before the script, which detects the encoding, '
+                "or name the encoding with input.bytes().decode(NAME)"
+            ) from None
         note_encoding_once()
-        return line.decode("cp1252", "replace")
+        return line.decode("cp1252")
 
 
 @functools.cache

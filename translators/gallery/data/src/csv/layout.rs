@@ -1,5 +1,7 @@
 //! Finds the delimiter and the header's line from the start of a file.
 
+use std::io;
+
 use super::options::{Options, delimiter_name};
 use super::reader::{Dialect, Reader, Row};
 
@@ -16,7 +18,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    pub fn sniff(sample: &[u8], options: &Options) -> Self {
+    pub fn sniff(sample: &[u8], options: &Options) -> io::Result<Self> {
         let declared = declared_delimiter(sample);
         let skip = options.skip.unwrap_or(0).max(u64::from(declared.is_some()));
         let attempt = |delimiter| Attempt::new(sample, delimiter, skip, options);
@@ -25,7 +27,7 @@ impl Layout {
             Some(delimiter) => attempt(delimiter),
             None => {
                 let present = CANDIDATES.into_iter().filter(|byte| *byte == b',' || sample.contains(byte));
-                choose(present.map(attempt).collect(), &mut notes)
+                choose(present.map(attempt).collect(), &mut notes)?
             }
         };
         let mut layout = Self { dialect: chosen.dialect, skip, notes };
@@ -33,7 +35,7 @@ impl Layout {
             let line = chosen.rows[chosen.header].line;
             if !chosen.has_title {
                 layout.notes.push(format!("If the header is at line {line}, write skip={}", line - 1));
-                return layout;
+                return Ok(layout);
             }
             layout.skip = line - 1;
             if chosen.rows[..chosen.header].iter().any(|row| !row.is_blank()) {
@@ -42,7 +44,7 @@ impl Layout {
                 ));
             }
         }
-        layout
+        Ok(layout)
     }
 
     /// The rows of the table that are in the sample.
@@ -67,19 +69,25 @@ fn rows(sample: &[u8], dialect: Dialect, skip: u64) -> impl Iterator<Item = Row>
     std::iter::from_fn(move || reader.as_mut()?.read(&mut row).ok()?.then(|| row.clone()))
 }
 
-fn choose(mut attempts: Vec<Attempt>, notes: &mut Vec<String>) -> Attempt {
+fn choose(mut attempts: Vec<Attempt>, notes: &mut Vec<String>) -> io::Result<Attempt> {
     attempts.sort_by_cached_key(|one| (one.fit(), !one.has_title, one.preference()));
     let best = attempts.pop().expect("there are candidates");
     let name = delimiter_name(best.dialect.delimiter);
     let is_rival = |other: &&Attempt| other.width > 1 && other.fit() == best.fit();
     if let Some(other) = attempts.iter().rfind(is_rival) {
+        let is_tie = (other.has_title, other.preference()) == (best.has_title, best.preference());
         let other = delimiter_name(other.dialect.delimiter);
+        if is_tie {
+            return Err(io::Error::other(format!(
+                "Two delimiters fit the input: write delimiter={name} or delimiter={other}"
+            )));
+        }
         notes
             .push(format!("The input was read with delimiter={name}, but delimiter={other} may fit as well"));
     } else if best.dialect.delimiter != b',' && best.fit().is_some_and(|(_, percent)| percent < 100) {
         notes.push(format!("The input was read with delimiter={name}"));
     }
-    best
+    Ok(best)
 }
 
 /// The start of the file, read with one delimiter.
@@ -96,7 +104,7 @@ struct Attempt {
 
 impl Attempt {
     fn new(sample: &[u8], delimiter: u8, skip: u64, options: &Options) -> Self {
-        let dialect = Dialect { delimiter, quotes: options.quotes, trims: options.tidy };
+        let dialect = Dialect { delimiter, quotes: options.quotes != Some(false), trims: options.tidy };
         let rows: Vec<Row> = rows(sample, dialect, skip).take(ROWS_MAX).collect();
         let of_width = |width| rows.iter().filter(move |row| row.width() == width && !row.is_blank());
         let width =

@@ -41,7 +41,7 @@ impl<'a, R: Read> CsvFile<'a, R> {
                 "The input has NUL bytes; if it is UTF-16 without a byte order mark, write encoding=utf-16le",
             );
         }
-        let layout = Layout::sniff(sample, options);
+        let layout = Layout::sniff(sample, options)?;
         layout.notes.iter().for_each(|note| notes.say(note));
         Ok(Self { text, options, layout, notes })
     }
@@ -69,16 +69,36 @@ impl<'a, R: Read> CsvFile<'a, R> {
         let mut reader = Reader::new(text, layout.dialect, layout.skip)?;
         let (mut row, mut awaits_header, mut tidied) = (Row::default(), options.header, None);
         while reader.read(&mut row)? {
+            // Programs that write tabs or pipes rarely quote, so an inch mark would close the quote of an earlier row.
+            let delimiter = layout.dialect.delimiter;
+            if row.has_several_lines && options.quotes.is_none() && b"\t|".contains(&delimiter) {
+                let width = header
+                    .as_ref()
+                    .filter(|_| !awaits_header)
+                    .map_or(row.width(), |header| header.names.len());
+                if width > 1 && row.is_several_rows(delimiter, width) {
+                    return Err(io::Error::other(format!(
+                        "The quote at line {} spans lines that look like rows: quotes=false reads them as rows, and quotes=true as one field",
+                        row.line
+                    )));
+                }
+            }
             if options.unguard {
                 row.remove_guards();
             }
             if row.has_stray_quote {
                 notes.line(
                     row.line,
-                    "has text after a closing quote; quotes=false reads quotes as ordinary characters",
+                    "has text after a closing quote, so its quotes were kept; quotes=false reads quotes as ordinary characters",
                 );
             }
             if row.follows_empty_line && row.width() == 1 && !awaits_header && !row.is_blank() {
+                if !options.tidy && header.as_ref().is_some_and(|header| header.names.len() == 1) {
+                    return Err(io::Error::other(format!(
+                        "Line {} is empty, which in a single column may be an empty cell: write that as \"\", or leave such lines out with tidy=true",
+                        row.line - 1
+                    )));
+                }
                 notes.line(
                     row.line - 1,
                     "is empty: such lines were left out; an empty cell of a single column is written \"\", and an earlier sql stage needs to=json to pass one on",

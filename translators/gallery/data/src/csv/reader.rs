@@ -23,6 +23,8 @@ pub struct Row {
     /// Text follows a closing quote, as in `"a"b`.
     pub has_stray_quote: bool,
     pub follows_empty_line: bool,
+    /// A quoted field has a line end.
+    pub has_several_lines: bool,
     /// A field is written as `""`.
     pub has_empty_quotes: bool,
     /// A plain word or number stands in quotes, as from a program that quotes every field.
@@ -57,6 +59,13 @@ impl Row {
     /// How many fields have more than blanks.
     pub fn filled(&self) -> usize {
         self.fields().filter(|field| !field.trim_ascii().is_empty()).count()
+    }
+
+    /// Whether each of its lines would be a row of that width if quotes were ordinary characters.
+    pub(super) fn is_several_rows(&self, delimiter: u8, width: usize) -> bool {
+        let text = self.fields().collect::<Vec<_>>().join(&delimiter);
+        let mut lines = text.split(|byte| b"\r\n".contains(byte)).filter(|line| !line.is_empty());
+        lines.clone().count() > 1 && lines.all(|line| line.split(|byte| *byte == delimiter).count() == width)
     }
 
     /// Removes the apostrophes that `CsvWriter` puts before formulas.
@@ -126,6 +135,7 @@ impl<R: BufRead> Reader<R> {
         while self.field(row)? == Some(self.dialect.delimiter) {
             self.input.consume(1);
         }
+        row.has_several_lines = self.line > row.line;
         Ok(true)
     }
 
@@ -136,8 +146,8 @@ impl<R: BufRead> Reader<R> {
         while trims && self.take(b' ')? {}
         let opened = self.line;
         let is_quoted = quotes && self.take(b'"')?;
+        let start = row.bytes.len();
         if is_quoted {
-            let start = row.bytes.len();
             self.quoted(&mut row.bytes)?;
             let text = &row.bytes[start..];
             if text.is_empty() {
@@ -146,12 +156,12 @@ impl<R: BufRead> Reader<R> {
                 row.has_needless_quotes = text.iter().all(u8::is_ascii_alphanumeric);
             }
         }
-        let start = row.bytes.len();
+        let rest = row.bytes.len();
         let next = self.copy_until(delimiter, &mut row.bytes)?;
         if trims {
-            row.bytes.truncate(start + row.bytes[start..].trim_ascii_end().len());
+            row.bytes.truncate(rest + row.bytes[rest..].trim_ascii_end().len());
         }
-        if is_quoted && !row.bytes[start..].trim_ascii().is_empty() {
+        if is_quoted && !row.bytes[rest..].trim_ascii().is_empty() {
             // The quote that seemed to close this field opens one of a later row.
             if self.line > opened {
                 return Err(unclosed(
@@ -160,6 +170,10 @@ impl<R: BufRead> Reader<R> {
                 ));
             }
             row.has_stray_quote = true;
+            // So the quotes were a part of the text.
+            let written =
+                format!("\"{}\"", String::from_utf8_lossy(&row.bytes[start..rest]).replace('"', "\"\""));
+            row.bytes.splice(start..rest, written.into_bytes());
         }
         row.ends.push(row.bytes.len());
         Ok(next)
