@@ -75,4 +75,11 @@ export const NPM_JOBS: Readonly<Record<string, readonly [string, string]>> = {
   // The browser variants of these, or of their dependencies, need document.
   "remark@15.0.1": ["{ remark }", `return String(remark().processSync(markdown + "&copy;"));`],
   "turndown@7.2.5": ["Turndown", `return new Turndown().turndown("<h1>é</h1><b>x</b>");`],
+  // These read their own files.
+  "stylus@0.64.0": ["stylus", `return stylus.render("a\\n  color darken(#f00, 20%)");`],
+  "uglify-js@3.19.3": ["uglify", `return uglify.minify("function f(long) { return long + 1 + 2; }").code;`],
+  // These need their variants for Node, and the first two createRequire.
+  "pdfkit@0.22.0": ["Document", `return new Document().font("Times-Bold").widthOfString("Grüße");`],
+  "prettier@3.10.3": ["{ format }", `return await format("a{color:red}", {parser: "css"});`],
+  "qrcode@1.5.4": ["qrcode", `return await qrcode.toString("Grüße", {type: "utf8"});`],
 };

@@ -58,7 +58,7 @@ Deno.test("a patch that a package's variant for browsers leaves out gets a warni
       "package.json": { dependencies: { "gray-matter": "4.0.2" } },
       [`${own}/package.json`]: { name: "gray-matter", version: "4.0.2", browser: "prebuilt.js" },
       [`${own}/prebuilt.js`]: "module.exports = 1;",
-      [`${own}/index.js`]: 'module.exports = "own patch";',
+      [`${own}/index.js`]: 'require("vm").Script; module.exports = "own patch";',
       "one/build.json": { script: "main.js" },
       "one/main.js": 'export { default } from "gray-matter";',
     });
@@ -67,6 +67,19 @@ Deno.test("a patch that a package's variant for browsers leaves out gets a warni
     assert.match(printed, /Warning: \S*gray-matter\/index\.js differs from the registry's copy/);
     write(top, { [`${own}/index.js`]: 'module.exports = "newer";' });
     assert.ok(await changedSource(`${top}/one`));
+  }));
+
+Deno.test("a change of a file that a package reads makes the build stale", () =>
+  inFolder(async (top) => {
+    write(top, {
+      "node_modules/reads/package.json": { name: "reads", version: "1.0.0" },
+      "node_modules/reads/index.js":
+        'module.exports = require("fs").readFileSync(__dirname + "/a.txt", "utf8");',
+      "node_modules/reads/a.txt": "old",
+      "one/build.json": { script: "main.js" },
+      "one/main.js": 'export { default } from "../node_modules/reads/index.js";',
+    });
+    await assertFollowed(top, { "node_modules/reads/a.txt": "new" });
   }));
 
 Deno.test("a local package is never taken from the registry, nor is that advised", () =>

@@ -81,7 +81,7 @@ export async function bundle(
   const bytes = scriptModule(
     text,
     Object.fromEntries(types),
-    placesOf(files, map.mappings, `${POLYFILL}:unavailable`),
+    placesOf(files, map.mappings, `${POLYFILL}:unavailable`, `${POLYFILL}:fs`),
   ).slice();
   const configs = foldersUpFrom(home).flatMap((parent) => CONFIGS.map((name) => join(parent, name)));
   return {

@@ -7,7 +7,7 @@ import { scriptRunner } from "../../engine/testing/script_runs.ts";
 import { scriptModule, scriptOf } from "../../script/mod.ts";
 import { buildTranslator } from "../build.ts";
 
-/** Builds main.js, and returns its code and the warnings. `packages` has the files below node_modules. */
+/** Builds main.js, and returns its code and the warnings. `packages` has the files below node_modules. A URL makes a link. */
 async function built(
   main: string,
   packages: Record<string, string | object>,
@@ -23,7 +23,11 @@ async function built(
   try {
     for (const [path, text] of Object.entries(files)) {
       await Deno.mkdir(dirname(join(folder, path)), { recursive: true });
-      await Deno.writeTextFile(join(folder, path), typeof text === "string" ? text : JSON.stringify(text));
+      if (text instanceof URL) await Deno.symlink(join(folder, text.pathname), join(folder, path));
+      else {await Deno.writeTextFile(
+          join(folder, path),
+          typeof text === "string" ? text : JSON.stringify(text),
+        );}
     }
     let printed = "";
     const onOutput = (bytes: Uint8Array) => printed += new TextDecoder().decode(bytes);
@@ -59,56 +63,134 @@ const variants = (name: string, browser: string, more: object = {}) => ({
   [`${name}/worker.js`]: 'module.exports = "worker";',
 });
 
-Deno.test("bundle: a package keeps its browser variant unless that needs document", async () => {
+/** A variant for Node that needs a missing module. */
+const WITH_VM = 'require("vm").Script; module.exports = "node";';
+
+Deno.test("bundle: a package gets its variant for Node, unless only the one for browsers can run", async () => {
   const names = ["plain", "page", "tests", "local", "worker", "lazy", "eager"];
-  const withFs = 'require("fs").constants; module.exports = "node";';
   const { code, printed } = await built(
     `${names.map((name) => `import ${name} from "npm:${name}";`).join("")} export default [${names}];`,
     {
       ...variants("plain", ""),
       ...variants("page", 'require("./page.js")'),
       ...variants("lazy", 'require("./page.js")'),
-      "lazy/node.js": withFs,
+      "lazy/node.js": WITH_VM,
       ...variants("eager", 'document.createElement("i")'),
-      "eager/node.js": withFs,
+      "eager/node.js": WITH_VM,
       ...variants("tests", 'if (typeof document === "object") document.title = "a"'),
+      "tests/node.js": WITH_VM,
       ...variants("local", "exports.title = (document) => document.title"),
+      "local/node.js": WITH_VM,
       ...variants("worker", "", {
         exports: { worker: "./worker.js", browser: "./browser.js", default: "./node.js" },
       }),
     },
   );
-  assert.deepEqual(await valueOf(code), [
-    "browser",
-    "node",
-    "browser",
-    "browser",
-    "worker",
-    "browser",
-    "node",
-  ]);
-  assert.match(printed, /^Warning: .*\n {2}eager: node:fs\n {2}lazy: document\n.*\nNote: .*: lazy\n.*\n$/);
+  assert.deepEqual(await valueOf(code), ["node", "node", "browser", "browser", "worker", "browser", "node"]);
+  assert.match(
+    printed,
+    /^Warning: .*\n {2}eager: node:vm\n {2}lazy: document\n.*\nNote: .*: tests, local, lazy\n.*\n$/,
+  );
 });
 
-Deno.test("bundle: a package keeps its browser variant if the one with Buffer needs something missing", async () => {
+Deno.test("bundle: what keeps a package from its variant for Node, and what does not", async () => {
   const needs = {
-    fs: 'require("fs").constants',
-    tries: 'try { require("vm"); } catch {}',
+    fs: 'if (require("fs").existsSync("settings.json")) throw 1',
     os: 'require("os")',
+    tries: 'try { require("fs"); } catch {}',
+    computes: "globalThis.load = (name) => require(name)",
+    creates: 'require("module").createRequire("/")("os")',
+    mammoth: "",
   };
   const names = Object.keys(needs);
-  const { code, printed } = await built(
-    `${names.map((name) => `import ${name} from "npm:${name}-user";`).join("")} export default [${names}];`,
+  const { code } = await built(
+    `${
+      [...names, "compiled"].map((name) =>
+        `import ${name} from "npm:${name.replace(/^(fs|os)$/, "$1-user")}";`
+      ).join("")
+    }
+    export default { ${names}, compiled };`,
     Object.assign(
-      {},
-      ...Object.entries(needs).map(([name, need]) => ({
-        ...variants(`${name}-user`, ""),
-        [`${name}-user/node.js`]: `${need}; module.exports = Buffer.from("node");`,
-      })),
+      {
+        ...variants("compiled", "", { browser: "browser.mjs" }),
+        "compiled/browser.mjs": 'export default "browser";',
+        "compiled/node.js": 'exports.__esModule = true; exports.default = "node";',
+      },
+      ...Object.entries(needs).map(([key, need]) => {
+        const name = key.replace(/^(fs|os)$/, "$1-user");
+        return { ...variants(name, ""), [`${name}/node.js`]: `${need}; module.exports = "node";` };
+      }),
     ),
   );
-  assert.deepEqual(await valueOf(code), ["browser", "browser", "browser"]);
-  assert.match(printed, /^Note: .*: fs-user\n.*\n$/);
+  const chosen = Object.entries(await valueOf(code) as object);
+  assert.deepEqual(chosen.filter(([, variant]) => variant !== "browser"), [["fs", "node"], ["os", "node"]]);
+});
+
+Deno.test("bundle: a package reads its own files, and no others", async () => {
+  const { code, printed } = await built('export { default } from "npm:one";', {
+    "one/package.json": { name: "one", version: "1.0.0" },
+    "one/lib/code.js": "// é\u2028$& __dirname",
+    "one/lib/other.js": "not named",
+    "one/data/a.txt": "a",
+    "one/data/link.txt": new URL("file:///secret.txt"),
+    "one/data/up": new URL("file:///"),
+    "one/data/.npmrc": "a secret",
+    "one/large.txt": "x".repeat(8 * 2 ** 20 + 1),
+    "one/node_modules/inner/a.txt": "a secret",
+    "../secret.txt": "a secret",
+    "one/index.js": `const fs = require("fs");
+      module.exports = {
+        fs,
+        code: fs.readFileSync(require.resolve("./lib/code"), "utf8"),
+        folder: __dirname + "/data",
+        large: __dirname + "/large.txt",
+        outside: __dirname + "/../../secret.txt",
+      };`,
+  });
+  assert.equal(printed, "");
+  assert.doesNotMatch(code, /a secret|not named|xxxx/);
+  const { fs, folder, large, outside, ...read } = await valueOf(code) as
+    & { fs: typeof import("node:fs") }
+    & Record<"code" | "folder" | "large" | "outside", string>;
+  assert.equal(read.code, "// é\u2028$& __dirname");
+  assert.deepEqual(fs.readdirSync(folder), [".npmrc", "a.txt"]);
+  assert.equal(await fs.promises.readFile(new URL(`file://${folder}/a.txt`), "utf8"), "a");
+  assert.equal(await new Promise((done) => fs.stat(folder, (_, found) => done(found.isDirectory()))), true);
+  assert.throws(() => fs.statSync(`${folder}/b.txt`), { code: "ENOENT" });
+  assert.throws(() => fs.readFileSync(large), /large\.txt, a file that the build left out/);
+  assert.throws(() => fs.existsSync(outside), /Scripts have no fs\.existsSync/);
+  assert.throws(() => fs.writeFileSync(`${folder}/a.txt`, ""), /Scripts have no fs\.writeFileSync/);
+});
+
+Deno.test("bundle: createRequire loads what the build can resolve", async () => {
+  const { code } = await built(
+    `import { createRequire } from "node:module"; import one from "npm:one"; import two from "npm:one/two.mjs";
+    export default [createRequire(import.meta.url)("./own.json"), ...one, ...two];`,
+    {
+      "../own.json": '"own"',
+      "one/package.json": { name: "one", version: "1.0.0", main: "index.mjs" },
+      "one/a.json": '"a"',
+      "one/index.mjs": `import { createRequire as create } from "module";
+        const require = create(import.meta.url);
+        const __require = (name) => require(name);
+        export default [require("./a.json"), __require("os").EOL, "const require = create(import.meta.url)"];`,
+      "one/two.mjs": `import module from "node:module";
+        const r = module.createRequire(import.meta.url ?? "/");
+        let failure;
+        try { r(["./a", "json"].reverse().join(".")); } catch ({ message }) { failure = message; }
+        export default [r("./a.json"), r.resolve("./a.json"), ((r) => r("inner"))((text) => text), failure];`,
+    },
+  );
+  assert.deepEqual(await valueOf(code), [
+    "own",
+    "a",
+    "\n",
+    "const require = create(import.meta.url)",
+    "a",
+    "/node_modules/one/a.json",
+    "inner",
+    'Dynamic require of "json../a" is not supported',
+  ]);
 });
 
 Deno.test("bundle: names what a package lacks, and only a call of it fails", async () => {
@@ -124,18 +206,23 @@ Deno.test("bundle: names what a package lacks, and only a call of it fails", asy
         compile: (bytes) => WebAssembly.compile(bytes),
       };`,
   });
-  assert.match(printed, /^Warning: .*\n {2}one: WebAssembly, absent, node:fs\n.*write a server.*\n$/);
+  assert.match(printed, /^Warning: .*\n {2}one: WebAssembly, absent\n.*write a server.*\n$/);
   const one = await valueOf(code) as { values: unknown[]; read(): void; optional(): void };
-  assert.deepEqual(one.values.slice(0, 4), ["none", "linux", "/", "./package.json"]);
+  assert.deepEqual(one.values.slice(0, 4), [
+    "none",
+    "linux",
+    "/node_modules/one",
+    "/node_modules/one/package.json",
+  ]);
   assert.throws(one.read, /Scripts have no fs\.promises\.readFile/);
   assert.throws(one.optional, { code: "MODULE_NOT_FOUND" });
-  assert.doesNotMatch(code, /npm:buffer/, "Buffer is built in only where it is named");
 });
 
 Deno.test("bundle: a package whose browser variant lacks an export gets its variant for Node", async () => {
   const stub = (name: string, browser: string) => ({
     ...variants(name, "", { type: "module" }),
-    [`${name}/node.js`]: 'export const a = "node", b = "node";',
+    [`${name}/node.js`]:
+      'globalThis.compile = () => WebAssembly.compile(); export const a = "node", b = "node";',
     [`${name}/browser.js`]: browser,
   });
   const { code } = await built(
@@ -165,6 +252,7 @@ Deno.test("bundle: questions about the machine and the account have fixed answer
   );
   const { answers, account, missing } = await valueOf(code) as Record<string, (() => void)[]>;
   assert.ok(answers.every((answer) => answer !== undefined));
+  assert.doesNotMatch(code, /npm:buffer/, "Buffer is built in only where it is needed");
   assert.deepEqual(account, [1000, "/home/user", "x64"]);
   assert.throws(missing[0], /no os\.setPriority.*write a server/);
 });
@@ -182,7 +270,7 @@ Deno.test("bundle: polyfills that differ from their hashes are left out, and the
   }, { NPM_CONFIG_REGISTRY: `http://127.0.0.1:${registry.addr.port}/` });
   assert.match(
     printed,
-    /two: Buffer\n {2}one: Buffer, node:events\nBuffer and the modules of Node come from the npm [^]*checksum/,
+    /two: node:buffer\n {2}one: Buffer, node:events\nBuffer and the modules of Node come from the npm [^]*checksum/,
   );
   assert.doesNotMatch(code, /forged/);
 });
@@ -190,7 +278,7 @@ Deno.test("bundle: polyfills that differ from their hashes are left out, and the
 Deno.test("bundle: a browser variant that needs a page while its UMD wrapper runs gives way", async () => {
   const umd = (name: string, body: string) => ({
     ...variants(name, ""),
-    [`${name}/node.js`]: 'require("fs").constants; module.exports = "node";',
+    [`${name}/node.js`]: WITH_VM,
     [`${name}/browser.js`]: `(function (root, factory) {
         typeof module === "object" ? module.exports = factory() : window.one = factory();
       })(this, function () { ${body}; globalThis.title = () => document.title; return "browser"; });`,
@@ -207,15 +295,14 @@ Deno.test("bundle: a browser variant that needs a page while its UMD wrapper run
 });
 
 Deno.test("bundle: names an imported package whose variant for Node can do more", async () => {
-  const withFs = 'require("fs").constants; module.exports = "node";';
   const { printed } = await built(
     'import a from "npm:reads"; import b from "npm:same"; import c from "npm:outer"; export default [a, b, c];',
     {
       ...variants("reads", ""),
-      "reads/node.js": withFs,
+      "reads/node.js": WITH_VM,
       ...variants("same", ""),
       ...variants("inner", ""),
-      "inner/node.js": withFs,
+      "inner/node.js": WITH_VM,
       "outer/package.json": { name: "outer", version: "1.0.0" },
       "outer/index.js": 'module.exports = require("inner");',
     },

@@ -68,7 +68,7 @@ function hasUnguardedUse(lines: readonly string[], name: GlobalName): boolean {
 }
 
 /** esbuild writes a comment with an input's name above each piece of its code. */
-function linesByInput(bundle: string, inputs: ReadonlySet<string>): Map<string, string[]> {
+export function linesByInput(bundle: string, inputs: ReadonlySet<string>): Map<string, string[]> {
   const byInput = new Map<string, string[]>();
   let lines: string[] = [];
   for (const line of bundle.split("\n")) {

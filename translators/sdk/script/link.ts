@@ -2,15 +2,16 @@
 import { join, resolve } from "node:path";
 import type { BuildOptions, BuildResult, Message, PluginBuild } from "esbuild";
 import { withRequireNotes } from "./dynamic_require.ts";
-import { loadingWithDocument, MARKS, namingBuffer, neededGlobals } from "./free_globals.ts";
+import { linesByInput, loadingWithDocument, MARKS, namingBuffer, neededGlobals } from "./free_globals.ts";
 import { withSelfContainedFunctions } from "./function_text.ts";
 import { type LeftOut, leftOutOf } from "./left_out_patches.ts";
 import type { InstalledPackage, ModuleGraph } from "./module_graph.ts";
+import { asksForPlace, META_MARKS, OwnFiles, type Source } from "./own_files.ts";
 import { Packages, titleOf } from "./packages.ts";
 import { withModuleParents } from "./module_object.ts";
 import { NODE_GLOBALS, usesNodeGlobals, withPlainTests } from "./node_globals.ts";
 import { type PolyfillPackages, sourceFile } from "./polyfills.ts";
-import { POLYFILL, REMOTE, Resolver, SCRIPT, UNAVAILABLE } from "./resolver.ts";
+import { FILE_MODULES, NO_OTHER_FILES, POLYFILL, REMOTE, Resolver, SCRIPT, UNAVAILABLE } from "./resolver.ts";
 import type { ProjectPackages } from "./project_packages.ts";
 import { type Gap, SERVER_ADVICE } from "./gaps.ts";
 import {
@@ -61,7 +62,7 @@ export class LinkFailure extends Error {
 
 const DEFINED = {
   ...NODE_GLOBALS,
-  "import.meta.url": '"file:///script.js"',
+  ...META_MARKS,
 };
 
 /** All builds of this process share one esbuild, which ends with the last of them. */
@@ -83,7 +84,7 @@ export async function link(options: LinkOptions): Promise<Linked> {
   work.defer(() => forNode.dispose());
   const packages = new Packages(options.temporary);
   packages.add(options.graph.packages);
-  const resolver = new Resolver({ ...options, packages, resolveForNode });
+  const resolver = new Resolver({ ...options, esbuild, packages, resolveForNode });
   return await new Linker(esbuild, options, packages, resolver).link();
 }
 
@@ -104,6 +105,7 @@ class Linker {
         }),
       gapsOf: (trial) => this.#gapsOf(trial),
       ownerOf: (input) => this.#ownerOf(input),
+      pathOf: (input) => this.#pathOf(input),
     });
     const trial = await variants.choose(await this.#firstTrial());
     const inputs = Object.keys(trial.inputs).filter((input) => !this.#isPolyfill(input));
@@ -112,8 +114,10 @@ class Linker {
       if (!folder.includes("/node_modules/")) this.options.project.checkUnchanged(name, version);
     }
     const wantingBuffer = trial.namingBuffer.filter((input) => !this.#isPolyfill(input));
-    const hasBuffer =
-      (wantingBuffer.length > 0 || trial.needed.values().some((names) => names.has("Buffer"))) &&
+    const readers = this.#readersOfOwnFiles(trial);
+    const ownFiles = new OwnFiles(readers);
+    const hasBuffer = (wantingBuffer.length > 0 || readers.length > 0 ||
+      trial.needed.values().some((names) => names.has("Buffer"))) &&
       await this.resolver.hasPolyfill("buffer");
     const bufferGaps = wantingBuffer.map((input) => ({
       asker: this.#askerOf(input),
@@ -140,22 +144,49 @@ class Linker {
     const leftOut = this.#leftOut(owners, new Set(files));
     // The polyfills stay strict, as Node's own modules are.
     const code = withSloppyMode(withModuleParents(textOf(".js")), new Set(inputs));
+    const sources = new Map(Object.keys(trial.inputs).map((input) => [input, this.#sourceOf(input)]));
+    const placed = ownFiles.withPlaces(withPlainTests(code), sources);
+    const readerTitles = readers.map(([owner]) => titleOf(owner));
     return {
-      code: this.#asInNode(withSelfContainedFunctions(withRequireNotes(withPlainTests(code)))),
+      code: ownFiles.withContents(this.#asInNode(withSelfContainedFunctions(withRequireNotes(placed)))),
       map: JSON.parse(textOf(".js.map")),
       exports: trial.exports,
       inputs: [
         ...files,
+        ...ownFiles.paths,
         ...leftOut.flatMap(({ compared }) => compared),
         ...new Set(owners.map(({ folder }) => join(folder, "package.json"))),
       ],
       unusedPatches: leftOut.flatMap(({ patched }) => patched),
-      gaps: [...this.#gapsOf(trial), ...bufferGaps, ...nativeGaps, ...variants.gaps].filter(({ feature }) =>
-        !(feature === "Buffer" && hasBuffer)
+      gaps: [...this.#gapsOf(trial), ...bufferGaps, ...nativeGaps, ...variants.gaps].filter((
+        { asker, feature },
+      ) =>
+        !(feature === "Buffer" && hasBuffer) &&
+        !(FILE_MODULES.includes(feature) && readerTitles.includes(asker))
       ),
-      reducedPackages: (await variants.reduced(trial)).map(titleOf),
+      reducedPackages: variants.reduced(trial).map(titleOf),
       installFailure: this.resolver.installFailure,
     };
+  }
+
+  /** The packages that use node:fs and ask where they are, each with the lines that ask. */
+  #readersOfOwnFiles(trial: Trial): [InstalledPackage, string[]][] {
+    const users = this.#gapsOf(trial).flatMap(({ asker, feature }) =>
+      FILE_MODULES.includes(feature) ? asker : []
+    );
+    const readers = new Map<string, [InstalledPackage, string[]]>();
+    for (const [input, lines] of trial.askingForPlace) {
+      const owner = this.#ownerOf(input);
+      if (owner && users.includes(titleOf(owner))) {
+        readers.getOrInsert(owner.folder, [owner, []])[1].push(...lines);
+      }
+    }
+    return [...readers.values()];
+  }
+
+  #sourceOf(input: string): Source | undefined {
+    const owner = this.#ownerOf(input);
+    return owner && { owner, path: this.#pathOf(input) };
   }
 
   /** Whether it is a package's file without imports and exports, which Node takes for CommonJS. */
@@ -175,7 +206,7 @@ class Linker {
   #asInNode(bundle: string): string {
     // The default import of a CommonJS module is always its module.exports.
     return bundle.replace("isNodeMode || !mod || !mod.__esModule ?", "1 ?")
-      // Packages look up paths while they load, for jobs with files. The sandbox has no paths, so the name stands in.
+      // Packages look up others while they load, for jobs with files. Those files are not there, so the name stands in.
       .replace(
         /\b__require\.resolve\(("[^"\\]+")\)/g,
         (call, name: string) => this.packages.mayHave(name.slice(1, -1)) ? `(${name})` : call,
@@ -192,7 +223,11 @@ class Linker {
       for (const { path, kind } of inputs[input].imports) {
         if (!path.startsWith(`${UNAVAILABLE}:`) || !needed.has(path)) continue;
         const isCertain = isOwn && kind === "import-statement";
-        gaps.push({ asker, feature: path.slice(UNAVAILABLE.length + 1), isCertain });
+        gaps.push({
+          asker,
+          feature: path.slice(UNAVAILABLE.length + 1).replace(NO_OTHER_FILES, ""),
+          isCertain,
+        });
       }
       for (const feature of names) {
         if (!(feature === "Intl" && hasIntl)) gaps.push({ asker, feature, isCertain: false });
@@ -231,6 +266,15 @@ class Linker {
       loadingWithDocument: loadingWithDocument(text, names),
       namingBuffer: namingBuffer(text, names),
       lackingExports: lackingExports(warnings),
+      askingForPlace: new Map(
+        [...linesByInput(withPlainTests(text), names)].map(([input, lines]) =>
+          [input, lines.filter(asksForPlace)] as const
+        )
+          .filter(([, lines]) => lines.length > 0),
+      ),
+      computingRequires: warnings.flatMap(({ id, location }) =>
+        id === "unsupported-require-call" && location?.file || []
+      ),
     };
   }
 
@@ -253,7 +297,7 @@ class Linker {
         conditions: ["worker", "module"],
         tsconfigRaw: withoutAlwaysStrict(config),
         logLevel: "silent",
-        logOverride: { "import-is-undefined": "warning" },
+        logOverride: { "import-is-undefined": "warning", "unsupported-require-call": "warning" },
         plugins: [{ name: "lux9", setup: (build: PluginBuild) => this.resolver.setup(build) }],
       });
     } catch (thrown) {

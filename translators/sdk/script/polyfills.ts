@@ -57,16 +57,6 @@ const ALMOST_COMPLETE = [
 ];
 
 export const SUPPLIED: readonly string[] = [...Object.keys(ALIASES), ...WRITTEN];
-/** The modules that lack much of what packages use them for, such as ciphers or Brotli. */
-export const PARTIAL: readonly string[] = [
-  "async_hooks",
-  "crypto",
-  "module",
-  "os",
-  "perf_hooks",
-  "tty",
-  "zlib",
-];
 
 /** The CommonJS source of a module such as `path`, in which `npm:NAME` is a pinned package. Undefined if there can be none. */
 export async function polyfillSource(name: string): Promise<string | undefined> {

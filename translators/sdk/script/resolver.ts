@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { isBuiltin } from "node:module";
 import type { Loader, OnLoadArgs, OnLoadResult, OnResolveArgs, OnResolveResult, PluginBuild } from "esbuild";
 import { reasonOf } from "../../../os/mod.ts";
+import { withCreatedRequires } from "./created_require.ts";
 import { withPlainRequires } from "./dynamic_require.ts";
 import { type GraphModule, type InstalledPackage, type ModuleGraph, pathOrUrl } from "./module_graph.ts";
 import type { Packages } from "./packages.ts";
@@ -15,6 +16,11 @@ export const POLYFILL = "npm:lux9";
 export const UNAVAILABLE = "npm:lux9/unavailable";
 /** esbuild's namespace for the modules from JSR and other URLs. */
 export const REMOTE = "remote";
+
+/** The stand-ins that can read the files of packages. */
+export const FILE_MODULES: readonly string[] = ["node:fs", "node:fs/promises"];
+/** Ends the name of such a stand-in if it says that no other file exists. */
+export const NO_OTHER_FILES = "?no-other-files";
 
 /** The name under which a build asks for the script's main file. */
 export const SCRIPT = "lux9:script";
@@ -35,7 +41,13 @@ const OWN = Symbol("own request");
 
 type Resolve = PluginBuild["resolve"];
 
+interface Rewritten {
+  readonly contents: string;
+  readonly loader: "default";
+}
+
 export interface ResolverOptions {
+  readonly esbuild: PluginBuild["esbuild"];
   readonly graph: ModuleGraph;
   readonly packages: Packages;
   readonly project: ProjectPackages;
@@ -50,11 +62,13 @@ export class Resolver {
   readonly withoutBrowser = new Set<string>();
   /** The folders of the packages that the polyfills consist of, once a script uses one. */
   readonly polyfillFolders = new Set<string>();
+  /** The files whose calls of a `require` from `createRequire` are followed. */
+  readonly creatingRequire = new Set<string>();
   /** Why the polyfills could not be installed. */
   installFailure: string | undefined;
   /** A script is built at least twice, and each request makes esbuild read the folders again. */
   readonly #resolved = new Map<string, ReturnType<Resolve>>();
-  readonly #rewritten = new Map<string, Promise<{ contents: string } | undefined>>();
+  readonly #rewritten = new Map<string, Promise<Rewritten | undefined>>();
   #polyfills: Promise<PolyfillPackages | undefined> | undefined;
 
   constructor(readonly options: ResolverOptions) {}
@@ -74,7 +88,7 @@ export class Resolver {
     const source = (await this.#withPlainRequires(path))?.contents ?? await readFile(path, "utf8");
     const contents = change(source);
     if (contents === source) return false;
-    this.#rewritten.set(path, Promise.resolve({ contents }));
+    this.#rewritten.set(path, Promise.resolve({ contents, loader: "default" }));
     return true;
   }
 
@@ -168,7 +182,7 @@ export class Resolver {
   }
 
   async #fromPolyfill(args: OnResolveArgs, resolve: Resolve): Promise<OnResolveResult> {
-    if (args.path === "lux9:unavailable") return { path: "unavailable", namespace: POLYFILL };
+    if (args.path.startsWith("lux9:")) return { path: args.path.slice("lux9:".length), namespace: POLYFILL };
     if (isBuiltin(args.path)) return await this.#nodeModule(args.path, args);
     const [, name, subpath] = PACKAGE_IMPORT.exec(args.path)!;
     const { direct } = (await this.#installed())!;
@@ -230,13 +244,25 @@ export class Resolver {
 
   /** A `require` in a `try` block is a test, and its package has another way. That one must throw. */
   #unavailable(name: string, { path, importer, namespace, kind }: OnResolveArgs): OnResolveResult {
-    const test = new RegExp(`try\\s*\\{[^{}]*require\\(\\s*["'\`]${RegExp.escape(path)}["'\`]`);
+    const test = new RegExp(`try\\s*\\{[^{}]*[rR]equire[\\w$]*\\(\\s*["'\`]${RegExp.escape(path)}["'\`]`);
     const isTest = kind === "require-call" && namespace === "file" &&
       test.test(Deno.readTextFileSync(importer));
-    return isTest ? { path, external: true } : { path: name, namespace: UNAVAILABLE, sideEffects: false };
+    if (isTest) return { path, external: true };
+    const findsNoOthers = FILE_MODULES.includes(name) &&
+      this.withoutBrowser.has(this.options.packages.ownerOf(importer)?.folder ?? "");
+    return {
+      path: name,
+      namespace: UNAVAILABLE,
+      sideEffects: false,
+      suffix: findsNoOthers ? NO_OTHER_FILES : "",
+    };
   }
 
-  async #load({ path, namespace, with: { type } }: OnLoadArgs): Promise<OnLoadResult | undefined> {
+  async #load({ path, namespace, suffix, with: { type } }: OnLoadArgs): Promise<OnLoadResult | undefined> {
+    if (namespace === UNAVAILABLE && FILE_MODULES.includes(path)) {
+      const member = path === "node:fs" ? "" : ".promises";
+      return { contents: `module.exports = require("lux9:fs")(${suffix === NO_OTHER_FILES})${member};` };
+    }
     if (namespace === UNAVAILABLE) {
       const message = JSON.stringify(`Cannot find module '${path}'`);
       return {
@@ -249,7 +275,7 @@ export class Resolver {
       if (path === "empty") return { contents: "module.exports = {};" };
       return {
         contents:
-          await (path === "unavailable" ? sourceFile(path) : polyfillSource(path.slice("node/".length))),
+          await (path.startsWith("node/") ? polyfillSource(path.slice("node/".length)) : sourceFile(path)),
       };
     }
     const raw: Loader | undefined = type === "text" ? "text" : type === "bytes" ? "binary" : undefined;
@@ -266,12 +292,17 @@ export class Resolver {
     };
   }
 
-  #withPlainRequires(path: string): Promise<{ contents: string } | undefined> {
+  #withPlainRequires(path: string): Promise<Rewritten | undefined> {
     return this.#rewritten.getOrInsertComputed(path, async () => {
-      if (!/\.c?js$/.test(path) || !this.options.packages.ownerOf(path)) return undefined;
+      if (!/\.[cm]?[jt]s$/.test(path)) return undefined;
+      const { esbuild, packages } = this.options;
       // esbuild itself deals with a file that cannot be read, or that the `browser` field turns off.
-      const contents = withPlainRequires(await readFile(path, "utf8").catch(() => ""));
-      return contents === undefined ? undefined : { contents };
+      const source = await readFile(path, "utf8").catch(() => "");
+      const created = await withCreatedRequires(source, path.endsWith("ts") ? "ts" : "js", esbuild);
+      if (created !== undefined) this.creatingRequire.add(path);
+      const mayHaveAlias = /\.c?js$/.test(path) && packages.ownerOf(path);
+      const contents = mayHaveAlias && withPlainRequires(created ?? source) || created;
+      return contents === undefined ? undefined : { contents, loader: "default" };
     });
   }
 }
