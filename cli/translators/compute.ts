@@ -95,15 +95,16 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
     await onPath(path, () => tree.stat(top));
     return await keepComputing(tree, connectOptions, top, { ...pass, target }, json);
   }
-  await beginPass(tree);
+  let passes = 0;
   const printed = new Set<string>();
   const onMessage = (line: string) => {
     if (!printed.has(line)) pass.onMessage(line);
     printed.add(line);
   };
-  const { report, isSettled } = await untilSettled(
-    async () => (await computeAll(tree, top, { ...pass, target, folders, onMessage })).report,
-  );
+  const { report, isSettled } = await untilSettled(async () => {
+    await beginPass(tree, passes++ > 0);
+    return (await computeAll(tree, top, { ...pass, target, folders, onMessage })).report;
+  });
   if (json) printJson(report);
   else print(summaryOf(report));
   if (report.bytes > CACHE_BYTES && to === undefined) {

@@ -37,7 +37,7 @@ import {
 } from "./computed.ts";
 import { explained } from "./outputs.ts";
 import { type Drafts, refuseNameChange, withTemporaryFiles } from "./temporary_files.ts";
-import { BUILD_XATTR, COPIES_XATTR } from "./xattrs.ts";
+import { BUILD_XATTR, COPIES_XATTR, REPEAT_XATTR } from "./xattrs.ts";
 
 export interface PathsOptions {
   readonly uid: Principal;
@@ -62,8 +62,8 @@ export interface PathsOptions {
   readonly pipe: (pipeline: string, call: RequestContext) => Promise<Pipe>;
   /** Takes the paths of `COPIES_XATTR`. */
   readonly addCopies?: (paths: readonly string[], call: RequestContext) => Promise<void>;
-  /** Called for `BUILD_XATTR`. */
-  readonly beginPass?: (call: RequestContext) => Promise<void>;
+  /** Called for `BUILD_XATTR` and `REPEAT_XATTR`. */
+  readonly beginPass?: (call: RequestContext, isRepeat: boolean) => Promise<void>;
   /** Whether a place of the tree is one that compute paths do not reach. */
   readonly isBeyond: (target: object) => boolean;
 }
@@ -436,8 +436,8 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     getxattr(at, name, call) {
       // It makes a mount save at close(2), which can then report a refusal.
       if (name === DURABLE_XATTR && qid(at).type & Qt.DIR) return new Uint8Array();
-      if (name === BUILD_XATTR && !at.parent && options.beginPass) {
-        return options.beginPass(call).then(() => new Uint8Array());
+      if ((name === BUILD_XATTR || name === REPEAT_XATTR) && !at.parent && options.beginPass) {
+        return options.beginPass(call, name === REPEAT_XATTR).then(() => new Uint8Array());
       }
       if (!at.computed) throw new NineError("ENODATA", `${at.name} has no attribute ${name}`);
       return explained(at.computed, name, at, call);

@@ -14,3 +14,5 @@ export const HIDING_XATTR = "user.lux9.hiding";
 export const COPIES_XATTR = "user.lux9.copies";
 /** Read from `/x`: a pass of a build begins, whose requests on this connection all see one date. */
 export const BUILD_XATTR = "user.lux9.build";
+/** Likewise for a pass that repeats the last one: it looks at all inputs anew, but keeps the date. */
+export const REPEAT_XATTR = "user.lux9.build.repeat";

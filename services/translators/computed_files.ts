@@ -250,7 +250,8 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
         outputOf(target) === undefined &&
         then(loaded ?? computing(), ({ views }) => views.isWritable(pipeline)),
       addCopies: async (paths, call) => (await computing()).outputs.copies.add(paths, call),
-      beginPass: async (call) => (await computing()).outputs.options.compute.builds.beginPass(call),
+      beginPass: async (call, isRepeat) =>
+        (await computing()).outputs.options.compute.builds.beginPass(call, isRepeat),
       drafts: async () => (await computing()).views,
       edit: async (location, flags, call) =>
         await (await computing()).views.open({ ...location, path: `/x${location.path}` }, flags, call),

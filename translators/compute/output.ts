@@ -189,7 +189,22 @@ export abstract class Output {
 
   /** Adds its contents to another output's inputs; false where that needs a run, and none is to be started. */
   async addTo(request: Request, path: string): Promise<boolean> {
-    const { inputs, call } = request;
+    const { inputs, call, asking: { shared } } = request;
+    const { builds, cache } = this.outputs.options.compute;
+    // An output without an id of its own is never met again.
+    const examined = shared.isSpread && this.id !== this ? builds.examinedBy(call) : undefined;
+    const known = examined?.get(this.id);
+    const cached = known?.user === call.user && await cache.get(known.key);
+    if (cached) {
+      try {
+        call.signal.throwIfAborted();
+        inputs.list.push(resultInput(cached, path, known, known.notes));
+      } finally {
+        cached.release();
+      }
+      for (const directory of known.directories) shared.eachDirectories.add(directory);
+      return true;
+    }
     const blame = (thrown: unknown): never => {
       throw thrown instanceof ModuleFailure ? thrown.ofInput(path, inputs.list.length) : thrown;
     };
@@ -197,7 +212,15 @@ export abstract class Output {
     if (!evaluation) return false;
     const result = await evaluation.result(call.signal).catch(blame);
     call.signal.throwIfAborted();
-    inputs.list.push(resultInput(result, path, evaluation, evaluation.notes));
+    const { mtimeSec, readers, isUnrepeatable, notes } = evaluation;
+    const facts = { mtimeSec, readers, isUnrepeatable, notes };
+    inputs.list.push(resultInput(result, path, facts, notes));
+    examined?.set(this.id, {
+      ...facts,
+      user: call.user,
+      key: result.key,
+      directories: [...shared.eachDirectories],
+    });
     return true;
   }
 

@@ -1,11 +1,11 @@
 import type { Tree } from "../../../9p/client_only.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
-import { BUILD_XATTR } from "../../../servers/computed/xattrs.ts";
+import { BUILD_XATTR, REPEAT_XATTR } from "../../../servers/computed/xattrs.ts";
 
-/** From now on, all translators that run for this connection see the present time. */
-export async function beginPass(tree: Tree): Promise<void> {
+/** From now on, all translators that run for this connection see the present time, or in a repeat the same time as before. */
+export async function beginPass(tree: Tree, isRepeat = false): Promise<void> {
   // A user may lack /x, and a node of 0.6.0 lacks the attribute.
   const unavailable = ["ENOENT", "EACCES", "ENODATA", "EOPNOTSUPP"] as const;
   await using root = await ignoreErrno(unavailable, tree.walk("/x"));
-  if (root) await ignoreErrno(unavailable, root.getxattr(BUILD_XATTR));
+  if (root) await ignoreErrno(unavailable, root.getxattr(isRepeat ? REPEAT_XATTR : BUILD_XATTR));
 }

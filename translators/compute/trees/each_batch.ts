@@ -24,6 +24,8 @@ interface Common {
   readonly further: readonly Input[];
   readonly using: readonly string[];
   readonly depends: readonly string[];
+  /** Those of the recipes with `each` from which further inputs are computed. */
+  readonly directories: readonly string[];
   /** The read bits that the directories above an input, and above the further ones, leave. */
   readersAbove(input: object): MaybePromise<number>;
 }
@@ -35,8 +37,9 @@ export async function makeBatch(
   inputs: EachInputs,
   { from, jobs, withContents }: { from: number; jobs: number; withContents?: boolean },
   call: RequestContext,
+  request: Request,
 ): Promise<Made> {
-  const common = await commonOf(file, inputs);
+  const common = await commonOf(file, inputs, request);
   const entries = [...await inputs.list(names)];
   const endMs = performance.now() + BATCH_MS;
   const made: [string, Made][] = [];
@@ -75,23 +78,26 @@ export async function makeBatch(
   return { made, next: next < entries.length && !isOverQuota ? next : undefined };
 }
 
-/** Undefined unless the further inputs are stored on this node, and short enough to be kept in memory. */
+/** Undefined unless the further inputs are on this node, and short enough to be kept in memory. */
 async function commonOf(
   file: RecipeFile,
   { recipe, search, depends }: EachInputs,
+  request: Request,
 ): Promise<Common | undefined> {
   const { outputs } = file;
   const { compute, peers } = outputs.options;
   const steps = await stepsOf(compute.library, recipe.stages);
   let hasNotes = false;
   const locations = await file.findFurther(recipe, { ...search, onLeftOut: () => void (hasNotes = true) });
-  if (hasNotes || locations.some(({ node }) => search.isComputed(node))) return undefined;
+  if (hasNotes) return undefined;
   const further: Input[] = [];
   let bytesLeft = SHORT_BYTES;
   for (const { node, path } of locations) {
     await search.yieldIfDue();
-    const input =
-      (await outputs.openStored({ node, path, call: search.call, start: true, pins: { bytesLeft }, peers }))!;
+    const input = search.isComputed(node)
+      ? await computedInput(file, node, path, request)
+      : await outputs.openStored({ node, path, call: search.call, start: true, pins: { bytesLeft }, peers });
+    if (!input) return undefined;
     try {
       bytesLeft -= input.size;
       const bytes = input.fetch || bytesLeft < 0 ? undefined : await input.whole();
@@ -110,12 +116,30 @@ async function commonOf(
     further,
     using: locations.map(({ label }) => label),
     depends: [...depends],
+    directories: [file.outputPath, ...request.asking.shared.eachDirectories],
     readersAbove: (input) => then(above([input]), (readers) => readers & ofFurther),
   };
 }
 
+/** Undefined if it fails. Each output then reports that by itself. */
+async function computedInput(
+  { outputs }: RecipeFile,
+  node: object,
+  path: string,
+  request: Request,
+): Promise<Input | undefined> {
+  request.asking.shared.isSpread = true;
+  try {
+    await outputs.add(request, node, path);
+    return request.inputs.list.pop();
+  } catch {
+    request.call.signal.throwIfAborted();
+    return undefined;
+  }
+}
+
 function inMemory(
-  { path, hash, size, version, mtimeSec, readers, origin, stamp }: Input,
+  { path, hash, size, version, mtimeSec, readers, origin, stamp, notes, isUnrepeatable }: Input,
   bytes: Uint8Array,
 ): Input {
   const read: Input["read"] = (offset, into) => readBytes(bytes, offset, into);
@@ -128,6 +152,8 @@ function inMemory(
     readers,
     origin,
     stamp,
+    notes,
+    isUnrepeatable,
     read,
     whole: () => bytes,
     verify() {},
@@ -157,9 +183,9 @@ class BatchOutput extends EachOutput {
   }
 
   #evaluate(request: Request): MaybePromise<Evaluation | undefined> {
-    const { outputs, path, place, common: { steps, further, using, depends } } = this;
+    const { outputs, path, place, common: { steps, further, using, depends, directories } } = this;
     const { inputs, call, asking } = request;
-    asking.shared.eachDirectories.add(this.file.outputPath);
+    for (const directory of directories) asking.shared.eachDirectories.add(directory);
     outputs.dependents.set(path, [...depends, place.path]);
     return then(outputs.add(request, place.node, place.path), () => {
       call.signal.throwIfAborted();

@@ -1,7 +1,14 @@
 import { NineError, type RequestContext } from "../../../9p/mod.ts";
 import { ALL_READERS } from "../inputs/readers.ts";
 import { Asking } from "../asking.ts";
-import { type ComputedStat, type Made, type MakeOptions, type Members, Output } from "../output.ts";
+import {
+  type ComputedStat,
+  type Made,
+  type MakeOptions,
+  type Members,
+  Output,
+  type Request,
+} from "../output.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
 import { knownInput, readsEverything } from "../cached_stat.ts";
@@ -84,14 +91,14 @@ export class EachDirectory extends Output {
   override make(call: RequestContext, { from = 0, jobs, withContents }: MakeOptions = {}): Promise<Made> {
     const { outputs } = this;
     const { compute } = outputs.options;
-    return this.#use(call, async (inputs) => {
+    return this.#use(call, async (inputs, request) => {
       const { recipe, search } = inputs;
       if (await outputs.trees.makesTree(recipe.stages)) return {};
       if (jobs !== undefined) {
         // The rights of others are checked on the way to each file.
         const mayBatch = readsEverything(call) && !call.user.exports;
         return mayBatch
-          ? await makeBatch(this.file, this.names, inputs, { from, jobs, withContents }, call)
+          ? await makeBatch(this.file, this.names, inputs, { from, jobs, withContents }, call, request)
           : {};
       }
       const unlabelled = await stepsOf(compute.library, recipe.stages);
@@ -153,13 +160,13 @@ export class EachDirectory extends Output {
   }
 
   /** One operation, which may be a step of another recipe's search for its inputs. */
-  async #use<T>(call: RequestContext, act: (inputs: EachInputs) => Promise<T>): Promise<T> {
+  async #use<T>(call: RequestContext, act: (inputs: EachInputs, request: Request) => Promise<T>): Promise<T> {
     const outer = Asking.of(call);
     const within = async (asking: Asking) => {
       const request = this.requestFor(asking, call, outer?.start ?? true);
       try {
         const recipe = outer ? undefined : await this.file.known(call);
-        return await act(await EachInputs.of(this.file, request, recipe));
+        return await act(await EachInputs.of(this.file, request, recipe), request);
       } finally {
         request.inputs.release();
       }
