@@ -43,7 +43,7 @@ const openDocumentText = fromXml("", "content.xml", /^styles\.xml$/);
 
 /** Documents that are read through translators, by the end of their name. */
 const DOCUMENTS = new Map<string, Reader>([
-  ["pdf", (tree, path, signal) => output(tree, `/x/pdf2text${path}`, signal)],
+  ["pdf", (tree, path, signal) => output(tree, `/x/pdf2text:partial=true${path}`, signal)],
   ["xlsx", workbookText],
   ["xlsm", workbookText],
   ["docx", fromXml("/word", "document.xml", /^(footnotes|endnotes|comments|header\d*|footer\d*)\.xml$/)],
@@ -95,9 +95,11 @@ function textIn(bytes: Uint8Array, isCut: boolean): string {
 async function workbookText(tree: Tree, path: string, signal: AbortSignal): Promise<FileText> {
   let text = "";
   let isCut = false;
-  for (const { name } of await Array.fromAsync(tree.list(`/x/xlsx${path}`, signal))) {
+  // A sheet's words can be found even if its formulas have no results.
+  const sheets = `/x/xlsx:stored=true${path}`;
+  for (const { name } of await Array.fromAsync(tree.list(sheets, signal))) {
     if (text.length > TEXT_BYTES_MAX) break;
-    const sheet = await output(tree, `/x/xlsx${path}/${name}`, signal);
+    const sheet = await output(tree, `${sheets}/${name}`, signal);
     isCut ||= sheet.isCut;
     text += `${name.replace(/\.csv$/, "")}\n${sheet.text}\n`;
   }

@@ -26,7 +26,7 @@ const EXCUSES: readonly (readonly [RegExp, string])[] = [
   [/^strict_iso_paths\./, "openpyxl finds no sheet in a workbook of the strict kind"],
   [/^habibi/, "pdftotext -raw leaves Arabic in the order of the page"],
   [/^(?:imagemagick-images|unreadablemetadata)\./, "pdf2text finds text where pdftotext finds none"],
-  [/^libreoffice-form\./, "the values of two form fields are missing"],
+  [/^libreoffice-form\./, "pdf2text adds the names of form fields that it cannot draw"],
   [/^GeoTopo/, "formulas and footnote marks are cut into other words, and some symbols have no letter"],
 ];
 
@@ -104,7 +104,7 @@ async function* xlsx(node: GalleryNode, folder: string): AsyncIterable<Result> {
   const paths = files(join(folder, "calamine/tests"), /\.xls[xm]$/);
   const pairs = [];
   for (const path of paths) {
-    const members = await node.members(`/x/xlsx${await node.put(await Deno.readFile(path))}`);
+    const members = await node.members(`/x/xlsx:stored=true${await node.put(await Deno.readFile(path))}`);
     pairs.push([path, members instanceof Refusal ? null : members]);
   }
   for (
@@ -145,7 +145,7 @@ async function* pdf2text(node: GalleryNode, folder: string): AsyncIterable<Resul
     const password = path.includes("password") ? "openpassword" : "";
     const wanted = words(await output("pdftotext", "-raw", "-upw", password, path, "-"));
     const came = await node.read(
-      `/x/pdf2text:password=${password}${await node.put(await Deno.readFile(path))}`,
+      `/x/pdf2text:partial=true:password=${password}${await node.put(await Deno.readFile(path))}`,
     );
     const isClose = (text: string) =>
       wanted.intersection(words(text)).size >= 0.95 * wanted.union(words(text)).size;

@@ -20,7 +20,7 @@ const EXCUSES: readonly (readonly [RegExp, string])[] = [
     /^foo <!--(?: not a comment|> foo -->\n\nfoo <!-- foo--->)/,
     "CommonMark 0.31 changed what an HTML comment is",
   ],
-  [/<xmp> is disallowed/, "unsafe=true passes all HTML, and without it none passes"],
+  [/<xmp> is disallowed/, "unsafe=true passes all HTML"],
 ];
 
 export async function runMarkdownSuites(folder: string, module?: string): Promise<Outcome[]> {

@@ -117,8 +117,12 @@ pipe: [{name: sql, with: {query: "select name, sum(total) as total from input1 o
   assert.equal(await text(node, "/data/page"), "<p>A &amp; B: 6.5\n");
 }
 
-async function assertLikeOpenpyxl(node: GalleryNode, name: string): Promise<Record<string, string>> {
-  const members = answer(await node.members(`/x/xlsx/data/${name}`));
+async function assertLikeOpenpyxl(
+  node: GalleryNode,
+  name: string,
+  stage = "xlsx",
+): Promise<Record<string, string>> {
+  const members = answer(await node.members(`/x/${stage}/data/${name}`));
   assert.deepEqual(await reference("compare_workbooks", [[join(node.folder, name), members]]), [null]);
   return members;
 }
@@ -126,7 +130,7 @@ async function assertLikeOpenpyxl(node: GalleryNode, name: string): Promise<Reco
 async function workbooks(node: GalleryNode): Promise<void> {
   for (const epoch of [1900, 1904]) {
     await reference("make_workbook", join(node.folder, `${epoch}.xlsx`), epoch === 1904);
-    await assertLikeOpenpyxl(node, `${epoch}.xlsx`);
+    await assertLikeOpenpyxl(node, `${epoch}.xlsx`, "xlsx:stored=true");
   }
 }
 

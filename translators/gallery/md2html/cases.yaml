@@ -7,9 +7,9 @@
 - name: an empty input
   input: ""
   output: ""
-- name: HTML does not pass
+- name: scripts do not pass
   input: "<script>alert(1)</script>\n\n[x](javascript:alert(1))\n"
-  output: "<!-- raw HTML omitted -->\n<p><a href=\"\">x</a></p>\n"
+  output: "\n<p><a href=\"\">x</a></p>\n"
 - name: HTML passes where the text is trusted
   with: { unsafe: true }
   input: "<b>x</b>\n"
@@ -19,6 +19,7 @@
   input: "x\n"
   output: "<!DOCTYPE html>\n<html>\n<head>\n<meta charset=\"utf-8\">\n<title>A &amp; B</title>\n</head>\n<body>\n<p>x</p>\n</body>\n</html>\n"
 - name: what is not UTF-8, and NUL, are replaced
+  with: { encoding: utf-8 }
   inputBase64: Yf9iAGMK
   output: "<p>a\uFFFDb\uFFFDc</p>\n"
 - name: a flag that is neither true nor false is refused
@@ -86,15 +87,20 @@
   input: "https://a.example/x—or not\n"
   output: |
     <p><a href="https://a.example/x">https://a.example/x</a>—or not</p>
-- name: visible HTML that is left out gets a note
-  input: "<div></div>\n\n<img src=a.png>\n"
-  output: "<!-- raw HTML omitted -->\n<!-- raw HTML omitted -->\n"
-  message: "such as <img src=a.png>: unsafe=true"
-- name: an empty anchor gets only a notice
-  input: "<a name=top></a>x\n"
-  output: "<p><!-- raw HTML omitted --><!-- raw HTML omitted -->x</p>\n"
-  message: "Notice: HTML was left out"
-- name: a comment gets no note
+- name: tables, details and pictures stay, without handlers and styles
+  input: "<details open onclick=\"x()\"><summary>More</summary>\n\n*a* <kbd>K</kbd> <img src=a.png width=9 style=\"top:0\" onerror=x()>\n\n</details>\n\n<table><tr><td colspan=2 class=c>1</table>\n"
+  output: "<details open=\"\"><summary>More</summary>\n<p><em>a</em> <kbd>K</kbd> <img src=\"a.png\" width=\"9\"></p>\n</details>\n<table><tbody><tr><td colspan=\"2\">1</td></tr></tbody></table>\n"
+  quiet: true
+- name: a tag in a sentence does not swallow the rest
+  input: "Use <title> or <script>.\n\nEnd\n"
+  output: "<p>Use &lt;title&gt; or &lt;script&gt;.</p>\n<p>End</p>\n"
+- name: a Markdown link opens no scheme for scripts
+  input: "[a](tel:1) [b](javascript:x) ![c](data:image/png;base64,AA) <a href=\" java&#9;script:x\">d</a> <a href=\" data:text/html,x\">e</a>\n"
+  output: "<p><a href=\"tel:1\">a</a> <a href=\"\">b</a> <img src=\"data:image/png;base64,AA\" alt=\"c\"> <a>d</a> <a>e</a></p>\n"
+- name: the renderer's own markup passes the sanitiser
+  input: "# T<br>\n\n- [x] a[^1]\n\n```js\nb\n```\n\n|c|\n|-:|\n\n[^1]: d\n"
+  output: "<h1 id=\"t\">T<br></h1>\n<ul>\n<li><input checked=\"\" disabled=\"\" type=\"checkbox\"> a<sup class=\"footnote-ref\"><a href=\"#fn-1\" id=\"fnref-1\" data-footnote-ref=\"\">1</a></sup></li>\n</ul>\n<pre><code class=\"language-js\">b\n</code></pre>\n<table>\n<thead>\n<tr>\n<th style=\"text-align:right\">c</th>\n</tr>\n</thead>\n</table>\n<section class=\"footnotes\" data-footnotes=\"\">\n<ol>\n<li id=\"fn-1\">\n<p>d <a href=\"#fnref-1\" class=\"footnote-backref\" data-footnote-backref=\"\" data-footnote-backref-idx=\"1\" aria-label=\"Back to reference 1\">↩</a></p>\n</li>\n</ol>\n</section>\n"
+- name: a comment is left out
   input: "<!-- more -->\n"
   output: "<!-- raw HTML omitted -->\n"
   quiet: true

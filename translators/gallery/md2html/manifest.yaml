@@ -16,13 +16,13 @@ parameters:
   - name: unsafe
     type: boolean
     default: false
-    description: "Whether HTML in the text and links to scripts stay; trusted text only"
+    description: "Whether all HTML in the text and links to scripts stay; trusted text only"
   - name: encoding
     type: string
     plain: true
     description: "The input's encoding, as windows-1250 or shift_jis; without, it is sniffed"
   - name: strip
     type: boolean
-    description: Whether to leave out HTML in the text without a note
-limits: { memory: 512MiB, time: 60s, output: 4GiB }
+    description: Whether to leave out all HTML in the text, instead of keeping the HTML that GitHub keeps
+limits: { memory: 2GiB, time: 5min, output: 4GiB }
 capabilities: []

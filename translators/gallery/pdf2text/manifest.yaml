@@ -12,5 +12,9 @@ parameters:
     type: string
     plain: true
     description: Of an encrypted PDF
+  - name: partial
+    type: boolean
+    default: false
+    description: Whether a scan or a damaged PDF gives the text that can be read, instead of an error
 limits: { memory: 2GiB, time: 120s, output: 1GiB }
 capabilities: []

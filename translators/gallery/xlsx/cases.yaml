@@ -8,11 +8,31 @@
   inputFile: testdata/book.xlsx
   member: Sums.csv
   output: "Title,Title,TRUE\nTitle,Title,'=1/0\n0.25,'=A3*2,'=1+1\n"
-- name: a formula that no program has computed is noted
+- name: a formula without a result is refused
   inputFile: testdata/uncomputed.xlsx
   member: Sheet.csv
-  output: "1,,3\n"
-  message: The formula in B1 has no stored result
+  fails: true
+  message: "No program has computed the formula in B1"
+- name: XlsxWriter's 0 is no result
+  inputFile: testdata/formats.xlsx
+  member: Totals.csv
+  fails: true
+  message: "stored=true"
+- name: stored values are given on request
+  with: { stored: true }
+  inputFile: testdata/formats.xlsx
+  member: Totals.csv
+  output: "2,3,0\n"
+  quiet: true
+- name: codes, words and times mean what the sheet shows, and amounts are plain
+  inputFile: testdata/formats.xlsx
+  member: Formats.csv
+  output: "00501,INV-0042,(212) 555-1234,no,ID-a\n12:00:00,-06:00:00,1904-01-01,00:00:00,\n0.25,1234567,0,3,\n"
+- name: a sheet whose cells are missing is refused
+  inputFile: testdata/lacking.xlsx
+  member: Sheet.csv
+  fails: true
+  message: "lacks the cells"
 - name: a stray cell in the last corner is refused
   inputFile: testdata/stray.xlsx
   member: S.csv

@@ -16,5 +16,9 @@ parameters:
     type: boolean
     default: false
     description: Whether a text that a spreadsheet would run as a formula gets an apostrophe before it
+  - name: stored
+    type: boolean
+    default: false
+    description: Whether a formula that no program has computed shows its stored value, instead of an error
 limits: { memory: 2GiB, time: 5min, output: 4GiB }
 capabilities: []

@@ -4,7 +4,8 @@ import { encodePath, link } from "../base/paths.ts";
 import { parseInert } from "../base/trusted.ts";
 
 const PLAIN = new Set(
-  "p br hr ul li blockquote pre code em strong del sup sub table thead tbody tr th td".split(" "),
+  `p br hr ul li blockquote pre code em strong del sup sub table caption thead tbody tfoot tr b i s ins kbd samp var
+  mark small q dl dt dd div figure figcaption summary ruby rt rp`.split(/\s+/),
 );
 const TREE = "tree:";
 
@@ -31,6 +32,10 @@ export function prose(html: string, path: string): HTMLElement {
     // The view has the h1.
     if (/^h[1-6]$/.test(tag)) return h(`h${Math.min(6, Number(tag[1]) + 1)}` as "h2", {}, children);
     if (node instanceof HTMLOListElement) return h("ol", { start: node.start }, children);
+    if (node instanceof HTMLDetailsElement) return h("details", { open: node.open }, children);
+    if (node instanceof HTMLTableCellElement) {
+      return h(tag as "td", { colspan: node.colSpan, rowspan: node.rowSpan }, children);
+    }
     if (node instanceof HTMLInputElement) return h("span", {}, node.checked ? "☑" : "☐");
     if (node instanceof HTMLImageElement) {
       const source = node.getAttribute("src") ?? "";

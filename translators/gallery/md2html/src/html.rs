@@ -7,6 +7,12 @@ use comrak::nodes::{NodeValue, TableAlignment};
 use comrak::options::Plugins;
 use comrak::{Node, Options};
 
+#[derive(Default)]
+struct State {
+    keeps_html: bool,
+    table: Table,
+}
+
 /// The table that is being written.
 #[derive(Default)]
 struct Table {
@@ -15,29 +21,21 @@ struct Table {
     is_header: bool,
 }
 
-/// With a title, a whole page.
-pub fn render(document: Node, options: &Options, title: Option<&str>) -> Result<String, fmt::Error> {
+/// `keeps_html` writes the text's HTML for the sanitiser. Unlike the option `unsafe`, it lets no links to scripts pass.
+pub fn render(document: Node, options: &Options, keeps_html: bool) -> Result<String, fmt::Error> {
     let mut html = String::new();
-    if let Some(title) = title {
-        html += "<!DOCTYPE html>\n<html>\n<head>\n<meta charset=\"utf-8\">\n<title>";
-        escape(&mut html, title)?;
-        html += "</title>\n</head>\n<body>\n";
-    }
-    format_document_with_formatter(
-        document,
-        options,
-        &mut html,
-        &Plugins::default(),
-        element,
-        Table::default(),
-    )?;
-    if title.is_some() {
-        html += "</body>\n</html>\n";
-    }
+    let state = State { keeps_html, ..State::default() };
+    format_document_with_formatter(document, options, &mut html, &Plugins::default(), element, state)?;
     Ok(html)
 }
 
-fn element(out: &mut Context<Table>, node: Node, entering: bool) -> Result<ChildRendering, fmt::Error> {
+pub fn page(title: &str, body: &str) -> Result<String, fmt::Error> {
+    let mut html = String::from("<!DOCTYPE html>\n<html>\n<head>\n<meta charset=\"utf-8\">\n<title>");
+    escape(&mut html, title)?;
+    Ok([&html, "</title>\n</head>\n<body>\n", body, "</body>\n</html>\n"].concat())
+}
+
+fn element(out: &mut Context<State>, node: Node, entering: bool) -> Result<ChildRendering, fmt::Error> {
     match (&node.data().value, entering) {
         (NodeValue::Heading(heading), true) => {
             // GitHub's ids, so that a table of contents written there works here.
@@ -50,6 +48,12 @@ fn element(out: &mut Context<Table>, node: Node, entering: bool) -> Result<Child
             out.cr()?;
             write!(out, "<h{} id=\"{id}\">", heading.level)?;
         }
+        (NodeValue::HtmlBlock(block), true) if out.user.keeps_html => {
+            out.cr()?;
+            out.write_str(&block.literal)?;
+            out.cr()?;
+        }
+        (NodeValue::HtmlInline(html), true) if out.user.keeps_html => out.write_str(html)?,
         (NodeValue::LineBreak, true) => out.write_str("<br>\n")?,
         (NodeValue::ThematicBreak(_), true) => {
             out.cr()?;
@@ -77,11 +81,11 @@ fn element(out: &mut Context<Table>, node: Node, entering: bool) -> Result<Child
             }
         }
         (NodeValue::Table(table), true) => {
-            out.user.alignments.clone_from(&table.alignments);
+            out.user.table.alignments.clone_from(&table.alignments);
             return format_node_default(out, node, entering);
         }
         (NodeValue::TableRow(row), true) => {
-            (out.user.column, out.user.is_header) = (0, row.header);
+            (out.user.table.column, out.user.table.is_header) = (0, row.header);
             return format_node_default(out, node, entering);
         }
         (NodeValue::TableCell, true) => open_cell(out)?,
@@ -91,21 +95,21 @@ fn element(out: &mut Context<Table>, node: Node, entering: bool) -> Result<Child
 }
 
 /// Writes nothing for an item that is no task.
-fn checkbox(out: &mut Context<Table>, item: Node) -> fmt::Result {
+fn checkbox(out: &mut Context<State>, item: Node) -> fmt::Result {
     let NodeValue::TaskItem(task) = &item.data().value else { return Ok(()) };
     let checked = if task.symbol.is_some() { "checked=\"\" " } else { "" };
     write!(out, "<input {checked}disabled=\"\" type=\"checkbox\"> ")
 }
 
-fn open_cell(out: &mut Context<Table>) -> fmt::Result {
-    let tag = if out.user.is_header { "th" } else { "td" };
-    let style = match out.user.alignments.get(out.user.column) {
+fn open_cell(out: &mut Context<State>) -> fmt::Result {
+    let tag = if out.user.table.is_header { "th" } else { "td" };
+    let style = match out.user.table.alignments.get(out.user.table.column) {
         Some(TableAlignment::Left) => " style=\"text-align:left\"",
         Some(TableAlignment::Center) => " style=\"text-align:center\"",
         Some(TableAlignment::Right) => " style=\"text-align:right\"",
         _ => "",
     };
-    out.user.column += 1;
+    out.user.table.column += 1;
     out.cr()?;
     write!(out, "<{tag}{style}>")
 }

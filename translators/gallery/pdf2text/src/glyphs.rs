@@ -7,6 +7,7 @@ use hayro_interpret::kurbo::{BezPath, Point, Rect, Vec2};
 use hayro_interpret::{BlendMode, ClipPath, Device, DrawMode, DrawProps, Image, ImageDrawProps, SoftMask};
 
 use crate::overprint::Drawn;
+use crate::text_string::decode;
 
 /// Glyphs are measured in thousandths of the font's size.
 const EM: f64 = 1000.0;
@@ -26,8 +27,8 @@ pub struct Placed {
 #[derive(Default)]
 pub struct Glyphs {
     pub placed: Vec<Placed>,
-    /// Whether text beyond the edges of the page was left out.
-    pub is_cropped: bool,
+    /// Whether the page has a picture or a shape, which may show text that is not stored as text.
+    pub has_graphics: bool,
     page: Rect,
     drawn: Drawn,
     /// For each open marked section: the text that its glyphs stand for, and the first of them.
@@ -62,8 +63,8 @@ impl Device<'_> for Glyphs {
             };
             let direction = (transform * forward.to_point() - start).normalize();
             let end = transform * (forward * advance).to_point();
+            // No viewer shows text beyond the edges.
             if !self.page.inflate(size, size).contains(start) {
-                self.is_cropped |= !text.trim().is_empty();
                 continue;
             }
             let known = text.chars().next().filter(|letter| *letter != char::REPLACEMENT_CHARACTER);
@@ -82,8 +83,11 @@ impl Device<'_> for Glyphs {
 
     fn begin_marked_content(&mut self, _: &[u8], properties: Option<&Dict<'_>>) {
         let actual = properties.and_then(|properties| properties.get::<object::String>(b"ActualText"));
-        self.sections
-            .push(actual.and_then(|text| unicode(text.as_ref())).map(|text| (text, self.placed.len())));
+        // Where that text is malformed, the glyphs' own letters serve.
+        let actual = actual
+            .map(|text| decode(text.as_ref()))
+            .filter(|text| !text.contains(char::REPLACEMENT_CHARACTER));
+        self.sections.push(actual.map(|text| (text, self.placed.len())));
     }
 
     fn end_marked_content(&mut self) {
@@ -95,23 +99,16 @@ impl Device<'_> for Glyphs {
         }
     }
 
-    fn draw_path(&mut self, _: &BezPath, _: DrawProps<'_>, _: &DrawMode) {}
-    fn draw_image(&mut self, _: Image<'_, '_>, _: ImageDrawProps<'_>) {}
+    fn draw_path(&mut self, _: &BezPath, _: DrawProps<'_>, _: &DrawMode) {
+        self.has_graphics = true;
+    }
+
+    fn draw_image(&mut self, _: Image<'_, '_>, _: ImageDrawProps<'_>) {
+        self.has_graphics = true;
+    }
+
     fn push_clip_path(&mut self, _: &ClipPath) {}
     fn pop_clip(&mut self) {}
     fn push_transparency_group(&mut self, _: f32, _: Option<SoftMask<'_>>, _: BlendMode) {}
     fn pop_transparency_group(&mut self) {}
-}
-
-/// A text string of PDF. None for PDFDocEncoding beyond ASCII: the glyphs' own letters serve then.
-fn unicode(bytes: &[u8]) -> Option<String> {
-    match bytes {
-        [0xfe, 0xff, units @ ..] => {
-            char::decode_utf16(units.as_chunks().0.iter().map(|unit| u16::from_be_bytes(*unit)))
-                .collect::<Result<_, _>>()
-                .ok()
-        }
-        [0xef, 0xbb, 0xbf, text @ ..] => String::from_utf8(text.into()).ok(),
-        _ => bytes.is_ascii().then(|| String::from_utf8_lossy(bytes).into()),
-    }
 }

@@ -1,63 +1,78 @@
 //! The text of a PDF, in the order in which it is drawn. A form feed ends each page, as with `pdftotext`.
 
+mod accents;
 mod forms;
 mod glyphs;
 mod lines;
 mod overprint;
+mod page;
+mod text_string;
 
-use std::io::Write;
+use std::io::{Read, Write};
 use std::ops::RangeInclusive;
 use std::process::ExitCode;
 
 use filter::{Failure, container, read_all};
+use hayro_interpret::InterpreterCache;
 use hayro_interpret::hayro_syntax::{DecryptionError, LoadPdfError, Pdf};
-use hayro_interpret::{Context, InterpreterCache, InterpreterSettings, TransformExt, interpret_page, kurbo};
 
-use glyphs::Glyphs;
+use page::PageText;
+
+/// The input is held in memory while its buffer grows, and the manifest allows 2 GiB.
+const INPUT_BYTES_MAX: u64 = 768 * 1024 * 1024;
+const CUT_OFF: &str = "The PDF is cut off: it does not end with %%EOF";
 
 fn main() -> ExitCode {
-    filter::run(&["pages", "password"], |parameters, input, output| {
+    filter::run(&["pages", "password", "partial"], |parameters, input, output| {
         let wanted = parameters.text("pages").map_or(Ok(1..=usize::MAX), page_range)?;
-        let pdf = open(read_all(input)?, parameters.text("password"))?;
+        let is_partial = parameters.flag("partial")?;
+        let refuse = |reason: &str| match is_partial {
+            true => Ok(()),
+            false => Err(Failure::input(format!("{reason}. partial=true gives the text that can be read"))),
+        };
+        let bytes = read_all(&mut input.take(INPUT_BYTES_MAX + 1))?;
+        if bytes.len() as u64 > INPUT_BYTES_MAX {
+            return Err(Failure::input("The PDF is larger than pdf2text's limit of 768 MiB: split it"));
+        }
+        let is_whole = is_whole(&bytes);
+        let pdf = open(bytes, parameters.text("password"), is_whole)?;
+        if !is_whole {
+            refuse(CUT_OFF)?;
+        }
+        if forms::is_dynamic(&pdf) {
+            refuse("The PDF is an XFA form, whose contents are not on its pages: print it to a new PDF")?;
+        }
         let count = pdf.pages().len();
         if *wanted.start() > count {
             return Err(Failure::input(format!("The PDF has {count} pages, and no page {}", wanted.start())));
         }
         let cache = InterpreterCache::new();
-        let (mut first_unknown, mut first_cropped, mut has_text) = (None, None, false);
-        let mut first_form = None;
+        let read = |page| PageText::read(&pdf, page, &cache);
+        let (mut letters, mut unknown, mut has_graphics) = (0, 0, false);
         for (number, page) in (1..).zip(pdf.pages().iter()).filter(|(number, _)| wanted.contains(number)) {
-            let (width, height) = page.render_dimensions();
-            let area = kurbo::Rect::new(0.0, 0.0, width.into(), height.into());
-            let transform = page.initial_transform(false).to_kurbo();
-            let mut glyphs = Glyphs::new(area);
-            interpret_page(
-                page,
-                &mut Context::new(transform, area, &cache, pdf.xref(), InterpreterSettings::default()),
-                &mut glyphs,
-            );
-            let text = lines::text_of(&overprint::without_hidden_copies(glyphs.placed));
-            first_cropped = first_cropped.or(glyphs.is_cropped.then_some(number));
-            first_form = first_form.or_else(|| forms::lacks_values(page, &text).then_some(number));
-            has_text |= !text.is_empty();
-            first_unknown = first_unknown.or(text.contains(char::REPLACEMENT_CHARACTER).then_some(number));
-            write!(output, "{text}\x0c")?;
+            let page = read(page);
+            if let Some(damage) = page.damage {
+                refuse(&format!("Page {number} is damaged: {damage}"))?;
+            }
+            letters += page.text.chars().filter(|letter| !letter.is_whitespace()).count();
+            unknown += page.text.matches(char::REPLACEMENT_CHARACTER).count();
+            has_graphics |= page.has_graphics;
+            write!(output, "{}\x0c", page.text)?;
         }
-        if let Some(number) = first_unknown {
+        // Ordinary papers have a few such symbols, and U+FFFD marks each of them in the text.
+        if unknown * 2 > letters {
+            refuse(
+                "The fonts do not say which letters most of the text shows: make the PDF with other fonts, or use a program for OCR",
+            )?;
+        }
+        if unknown > 0 {
             eprintln!(
-                "Page {number} has a font that does not say which letters it shows: they became U+FFFD"
+                "The fonts do not say which letters {unknown} of their symbols show: they became U+FFFD"
             );
         }
-        if let Some(number) = first_cropped {
-            eprintln!("Page {number} has text beyond its edges, which was left out");
-        }
-        if let Some(number) = first_form {
-            eprintln!("Page {number} has form fields whose values are not in the text: use a PDF viewer");
-        } else if forms::is_xfa(&pdf) {
-            eprintln!("The PDF is an XFA form, whose values may not be in the text: use a PDF viewer");
-        }
-        if !has_text {
-            eprintln!("The pages have no text. If they are scans, a program for OCR can add it");
+        // A picture that fills one page of a book is no scan.
+        if letters == 0 && has_graphics && pdf.pages().iter().all(|page| read(page).text.is_empty()) {
+            refuse("The PDF has pictures and no text. If it is a scan, a program for OCR can add the text")?;
         }
         Ok(())
     })
@@ -71,12 +86,21 @@ fn page_range(text: &str) -> Result<RangeInclusive<usize>, Failure> {
     }
 }
 
-fn open(bytes: Vec<u8>, password: Option<&str>) -> Result<Pdf, Failure> {
-    let has = |part: &[u8], mark: &[u8]| part.windows(mark.len()).any(|window| window == mark);
+/// Some programs append padding or a message. Objects after the last end mark are the start of a part that was cut off.
+fn is_whole(bytes: &[u8]) -> bool {
+    let end = (0..bytes.len())
+        .rfind(|at| bytes[*at..].starts_with(b"%%EOF") || bytes[*at..].starts_with(b"startxref"));
+    end.is_some_and(|end| !has(&bytes[end..], b" obj"))
+}
+
+fn has(bytes: &[u8], mark: &[u8]) -> bool {
+    bytes.windows(mark.len()).any(|window| window == mark)
+}
+
+fn open(bytes: Vec<u8>, password: Option<&str>, is_whole: bool) -> Result<Pdf, Failure> {
     let is_pdf = has(&bytes[..bytes.len().min(1024)], b"%PDF-");
-    let is_whole = has(&bytes[bytes.len().saturating_sub(1024)..], b"%%EOF");
     let other = container(&bytes).map(|kind| format!(", but {kind}")).unwrap_or_default();
-    let pdf = Pdf::new_with_password(bytes, password.unwrap_or("")).map_err(|error| {
+    Pdf::new_with_password(bytes, password.unwrap_or("")).map_err(|error| {
         Failure::input(match error {
             LoadPdfError::Decryption(DecryptionError::PasswordProtected) => match password {
                 None => "The PDF is encrypted: give password=…".into(),
@@ -86,12 +110,8 @@ fn open(bytes: Vec<u8>, password: Option<&str>) -> Result<Pdf, Failure> {
                 "The PDF is encrypted in a way that is not supported, or is damaged".into()
             }
             _ if !is_pdf => format!("The input does not begin with %PDF-: it is no PDF{other}"),
-            _ if !is_whole => "The PDF is cut off: it does not end with %%EOF".into(),
+            _ if !is_whole => CUT_OFF.into(),
             _ => "The PDF is damaged: its pages were not found".to_owned(),
         })
-    })?;
-    if !is_whole {
-        eprintln!("The PDF does not end with %%EOF: it may be cut off, and text may be missing");
-    }
-    Ok(pdf)
+    })
 }

@@ -1,8 +1,12 @@
-//! A cell's value as text: numbers with all their digits and no format, dates and times as in ISO 8601.
+//! A cell's value as text: amounts with all their digits and no format, dates and times as in ISO 8601.
 
 use chrono::{Datelike, NaiveDate, TimeDelta};
 
+use crate::format::{Format, Style, code_text};
+
 const DAY_MS: i64 = 86_400_000;
+/// Up to here, a double holds every whole number.
+const CODE_MAX: f64 = (1u64 << 53) as f64;
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Kind {
@@ -12,53 +16,29 @@ pub enum Kind {
     Other,
 }
 
-/// How a cell shows its number.
-#[derive(Clone, Copy, Default)]
-pub enum Format {
-    #[default]
-    Number,
-    Date,
-    Duration,
-}
-
-impl Format {
-    /// Those from 27 to 36 and from 50 to 58 are the dates of East Asia.
-    pub fn built_in(id: u32) -> Self {
-        match id {
-            46 => Self::Duration,
-            14..=22 | 27..=36 | 45 | 47 | 50..=58 => Self::Date,
-            _ => Self::Number,
-        }
-    }
-
-    /// Of a code such as `[Red]dd"th" mmm;@`. Its first section decides.
-    pub fn of_code(code: &str) -> Self {
-        let mut letters = code.chars().map(|letter| letter.to_ascii_lowercase());
-        while let Some(letter) = letters.next() {
-            match letter {
-                ';' => break,
-                '\\' | '_' | '*' => drop(letters.next()),
-                '"' => drop(letters.find(|letter| *letter == '"')),
-                '[' => {
-                    let inside: String = letters.by_ref().take_while(|letter| *letter != ']').collect();
-                    if matches!(&*inside, "h" | "hh" | "m" | "mm" | "s" | "ss") {
-                        return Self::Duration;
-                    }
-                }
-                'd' | 'm' | 'y' | 'h' | 's' => return Self::Date,
-                _ => {}
-            }
-        }
-        Self::Number
-    }
+/// The day from which a workbook counts.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Epoch {
+    /// Excel counts a 29 February 1900, which never was.
+    Excel1900,
+    /// LibreOffice does not, so its numbers for the days before March 1900 are one more.
+    Calc1900,
+    Mac1904,
 }
 
 /// None if the stored text is no number.
-pub fn number_text(stored: &str, format: Format, is_1904: bool) -> Option<(String, Kind)> {
+pub fn number_text(stored: &str, format: &Format, epoch: Epoch) -> Option<(String, Kind)> {
     let value: f64 = stored.parse().ok()?;
-    Some(match format {
-        Format::Duration => (clock(milliseconds(value)), Kind::Other),
-        Format::Date if let Some(date) = date(value, is_1904) => date,
+    Some(match format.style(value) {
+        Style::Duration => (clock(milliseconds(value)), Kind::Other),
+        // Timesheets use this epoch because it shows negative times.
+        Style::Time if epoch == Epoch::Mac1904 => (clock(milliseconds(value) % DAY_MS), Kind::Other),
+        Style::Time => (clock(milliseconds(value).rem_euclid(DAY_MS)), Kind::Other),
+        Style::Date if let Some(date) = date(value, epoch) => date,
+        Style::Words(words) => (words.clone(), Kind::Text),
+        Style::Code(pieces) if value.fract() == 0.0 && (0.0..CODE_MAX).contains(&value) => {
+            (code_text(pieces, value as u64), Kind::Text)
+        }
         // A double would round a long whole number.
         _ => (stored.parse::<i128>().map_or_else(|_| number(value), |whole| whole.to_string()), Kind::Other),
     })
@@ -68,10 +48,10 @@ pub fn number_text(stored: &str, format: Format, is_1904: bool) -> Option<(Strin
 pub fn unescaped(mut text: &str) -> String {
     let mut plain = String::new();
     while let Some(at) = text.find('_') {
-        let digits = text.get(at..at + 7).and_then(|code| code.strip_prefix("_x00")?.strip_suffix('_'));
-        let code = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok());
+        let digits = text.get(at..at + 7).and_then(|code| code.strip_prefix("_x")?.strip_suffix('_'));
+        let code = digits.and_then(|digits| char::from_u32(u32::from_str_radix(digits, 16).ok()?));
         plain += &text[..at];
-        plain.push(code.map_or('_', char::from));
+        plain.push(code.unwrap_or('_'));
         text = &text[at + if code.is_some() { 7 } else { 1 }..];
     }
     plain + text
@@ -86,15 +66,15 @@ fn milliseconds(days: f64) -> i64 {
 }
 
 /// None beyond the years 1 to 9999. LibreOffice writes the days before 1900 as negative numbers.
-fn date(days: f64, is_1904: bool) -> Option<(String, Kind)> {
+fn date(days: f64, epoch: Epoch) -> Option<(String, Kind)> {
     let total = milliseconds(days);
-    if (0..DAY_MS).contains(&total) {
+    // Excel has no day 0.
+    if epoch != Epoch::Mac1904 && (0..DAY_MS).contains(&total) {
         return Some((clock(total), Kind::Other));
     }
-    let epoch = match days {
-        _ if is_1904 => NaiveDate::from_ymd_opt(1904, 1, 1),
-        // Excel counts a 29 February 1900, which never was.
-        0.0..60.0 => NaiveDate::from_ymd_opt(1899, 12, 31),
+    let epoch = match epoch {
+        Epoch::Mac1904 => NaiveDate::from_ymd_opt(1904, 1, 1),
+        Epoch::Excel1900 if (0.0..60.0).contains(&days) => NaiveDate::from_ymd_opt(1899, 12, 31),
         _ => NaiveDate::from_ymd_opt(1899, 12, 30),
     };
     let day = epoch?.checked_add_signed(TimeDelta::try_days(total.div_euclid(DAY_MS))?)?;

@@ -2,6 +2,7 @@
 
 mod cell_text;
 mod cells;
+mod format;
 mod package;
 mod reference;
 mod sheet;
@@ -14,26 +15,28 @@ use data::CsvWriter;
 use filter::{Failure, fill, read_all};
 use tree::{Member, file_name};
 
+use cells::Formulas;
 use package::Package;
 use sheet::Sheet;
 use workbook::Workbook;
 
 fn main() -> ExitCode {
     tree::run(
-        &["formulas", "fill", "guard"],
+        &["formulas", "stored", "fill", "guard"],
         |_, input, output| {
-            for (name, part) in open(input)?.sheets {
-                if part.is_none() {
-                    eprintln!("The workbook names a sheet {name:?} and does not have it: it was left out");
-                    continue;
-                }
+            for (name, _) in open(input)?.sheets {
                 let path = format!("{}.csv", file_name(&name));
                 Member { path: &path, key: &name, ..Member::default() }.write(output)?;
             }
             Ok(())
         },
         |parameters, input, wanted, output| {
-            let sheet = Sheet::read(&open(input)?, &wanted.key, parameters.flag("formulas")?)?;
+            let formulas = match (parameters.flag("formulas")?, parameters.flag("stored")?) {
+                (true, _) => Formulas::Text,
+                (false, true) => Formulas::Stored,
+                (false, false) => Formulas::Computed,
+            };
+            let sheet = Sheet::read(&open(input)?, &wanted.key, formulas)?;
             sheet.write(CsvWriter::new(output, parameters.flag("guard")?), parameters.flag("fill")?)
         },
     )

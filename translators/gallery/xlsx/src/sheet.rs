@@ -7,7 +7,7 @@ use data::CsvWriter;
 use filter::Failure;
 
 use crate::cell_text::Kind;
-use crate::cells::read_cells;
+use crate::cells::{Formulas, Uncomputed, read_cells};
 use crate::reference::{Area, Place, cell_name};
 use crate::workbook::Workbook;
 
@@ -35,11 +35,13 @@ struct Cell {
 }
 
 impl Sheet {
-    pub fn read(workbook: &Workbook, name: &str, shows_formulas: bool) -> Result<Self, Failure> {
+    pub fn read(workbook: &Workbook, name: &str, formulas: Formulas) -> Result<Self, Failure> {
         let part = workbook.sheets.iter().find(|sheet| sheet.0 == name).and_then(|sheet| sheet.1.as_ref());
-        let part = part.ok_or_else(|| Failure::input(format!("The workbook has no sheet {name:?}")))?;
+        let part = part.ok_or_else(|| {
+            Failure::input(format!("The workbook is damaged: it lacks the cells of the sheet {name:?}"))
+        })?;
         let (mut cells, mut texts, mut timed_columns) = (Vec::new(), String::new(), HashSet::new());
-        let merges = read_cells(workbook, part, shows_formulas, |place, text, kind| {
+        let merges = read_cells(workbook, part, formulas, |place, text, kind| {
             if texts.len() + text.len() > TEXT_BYTES_MAX || cells.len() == FILLED_CELLS_MAX {
                 return Err("it has more than 32 million values or 400 MiB of text".into());
             }
@@ -53,6 +55,9 @@ impl Sheet {
             Ok(())
         });
         let mut merges = merges.map_err(|error| {
+            if error.is::<Uncomputed>() {
+                return Failure::input(error);
+            }
             Failure::input(format!("The sheet {name:?} is damaged or too large: {error}"))
         })?;
         if !cells.is_sorted_by_key(|cell| cell.place) {

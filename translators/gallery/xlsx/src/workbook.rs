@@ -1,15 +1,19 @@
 //! Finds the sheets, strings and number formats of a workbook: by relationships as Excel does, or by content types as openpyxl does.
 
 use std::collections::HashMap;
+use std::rc::Rc;
 
-use crate::cell_text::{Format, unescaped};
+use crate::cell_text::{Epoch, unescaped};
+use crate::format::Format;
 use crate::package::{Package, Parsed, Xml, attributes, part_name};
 
 pub struct Workbook<'a> {
     pub package: Package<'a>,
     /// The name of each, and its part unless that is missing.
     pub sheets: Vec<(String, Option<String>)>,
-    pub is_1904: bool,
+    pub epoch: Epoch,
+    /// Whether a formula's stored 0 only holds the place of a result, as with XlsxWriter.
+    pub has_placeholders: bool,
     strings: Option<String>,
     styles: Option<String>,
 }
@@ -47,17 +51,32 @@ impl<'a> Workbook<'a> {
         let sheets =
             named.into_iter().filter_map(|[name, id]| match links.iter().find(|link| link[0] == id) {
                 Some([_, kind, _]) if kind.ends_with("/chartsheet") || kind.ends_with("/dialogsheet") => None,
+                // Old workbooks list their modules of macros as sheets without a part.
+                None if id.is_empty() => None,
                 link => Some((
                     name,
                     link.map(|link| part_name(folder, &link[2])).filter(|part| package.has(part)),
                 )),
             });
+        let is_set = |flag: &str| flag == "1" || flag == "true";
+        let epoch = if package.elements(&main, "workbookPr", ["date1904"])?.iter().any(|[flag]| is_set(flag))
+        {
+            Epoch::Mac1904
+        } else if package.elements(&main, "fileVersion", ["appName"])?.iter().any(|[name]| name == "Calc") {
+            Epoch::Calc1900
+        } else {
+            Epoch::Excel1900
+        };
+        let asks_to_compute = package
+            .elements(&main, "calcPr", ["fullCalcOnLoad", "calcOnSave"])?
+            .iter()
+            .any(|[on_load, on_save]| is_set(on_load) || !on_save.is_empty() && !is_set(on_save));
+        // Excel keeps these settings, but also stores the order in which it has computed the cells.
+        let was_computed = find(&links, folder, "/calcChain", ".calcChain+xml", "calcChain.xml").is_some();
         Ok(Self {
             sheets: sheets.collect(),
-            is_1904: package
-                .elements(&main, "workbookPr", ["date1904"])?
-                .iter()
-                .any(|[flag]| flag == "1" || flag == "true"),
+            epoch,
+            has_placeholders: asks_to_compute && !was_computed,
             strings: find(&links, folder, "/sharedStrings", ".sharedStrings+xml", "sharedStrings.xml"),
             styles: find(&links, folder, "/styles", ".styles+xml", "styles.xml"),
             package,
@@ -78,7 +97,7 @@ impl<'a> Workbook<'a> {
     }
 
     /// By a cell's style.
-    pub fn formats(&self) -> Parsed<Vec<Format>> {
+    pub fn formats(&self) -> Parsed<Vec<Rc<Format>>> {
         let Some(part) = &self.styles else { return Ok(Vec::new()) };
         let (mut own, mut ids, mut is_in_list) = (HashMap::new(), Vec::new(), false);
         self.package.walk(part, |xml| {
@@ -91,14 +110,17 @@ impl<'a> Workbook<'a> {
                     if name == "xf" {
                         ids.push(id)
                     } else {
-                        own.insert(id, Format::of_code(&code));
+                        own.insert(id, Rc::new(Format::of_code(&code)));
                     }
                 }
                 _ => {}
             }
             Ok(())
         })?;
-        Ok(ids.iter().map(|id| own.get(id).copied().unwrap_or(Format::built_in(*id))).collect())
+        Ok(ids
+            .iter()
+            .map(|id| own.get(id).cloned().unwrap_or_else(|| Rc::new(Format::built_in(*id))))
+            .collect())
     }
 }
 
