@@ -18,8 +18,8 @@ export const KEEPS_GROUPS = "node+groups";
 
 /**
  * Maps ownership for another node: the owner's files are shown as its own, and the files that it creates belong to the
- * owner. The owner's primary group is shown as its own too, and other groups keep their numbers. It cannot give a file away, or
- * make a program setuid or setgid.
+ * owner. The owner's primary group is shown as its own too, and other groups keep their numbers. It cannot give a file away, and
+ * setuid and setgid are dropped from the modes that it sets.
  */
 export class AsOwner {
   constructor(readonly owner: User, readonly principals: Principals) {}
@@ -34,8 +34,8 @@ export class AsOwner {
   }
 
   creation({ gid: _, ...what }: Creation): Creation {
-    checkMode(what.mode, (what.mode & S.IFMT) === S.IFDIR);
-    return { ...what, uid: this.owner.name, gid: primaryGroup(this.owner) };
+    const mode = withoutSetid(what.mode, (what.mode & S.IFMT) === S.IFDIR);
+    return { ...what, mode, uid: this.owner.name, gid: primaryGroup(this.owner) };
   }
 
   /** Drops a uid that changes nothing, and refuses any other. A new group is checked as the owner's would be, by the file's server. */
@@ -44,7 +44,7 @@ export class AsOwner {
     const isOwn = (uid === undefined || principals.uid(uid) === principals.uid(user.name)) &&
       (gid === undefined || user.keepsGroups || principals.gid(gid) === principals.gid(user.name));
     if (!isOwn) throw new NineError("EPERM", `${user.name} may not change the owner of files`);
-    if (rest.mode !== undefined) checkMode(rest.mode, isDirectory);
+    if (rest.mode !== undefined) rest.mode = withoutSetid(rest.mode, isDirectory);
     if (gid === undefined || !user.keepsGroups) return rest;
     return { ...rest, gid: principals.gid(gid) === NOBODY ? primaryGroup(this.owner) : gid };
   }
@@ -63,7 +63,7 @@ export class AsOwner {
   }
 }
 
-function checkMode(mode: number, isDirectory: boolean): void {
-  const refused = isDirectory ? S.ISUID : S.ISUID | S.ISGID;
-  if (mode & refused) throw new NineError("EPERM", "Other nodes may not make programs setuid or setgid");
+/** chmod(2) too drops a setgid that is not allowed. After a refusal, `sed -i` would leave its new file at mode 600. */
+function withoutSetid(mode: number, isDirectory: boolean): number {
+  return mode & ~(isDirectory ? S.ISUID : S.ISUID | S.ISGID);
 }

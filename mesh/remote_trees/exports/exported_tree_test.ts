@@ -132,9 +132,16 @@ Deno.test("with write, another node changes files as the owner does, and its new
   assert.notEqual(seen.uid, made.uid, "a number means somebody else there");
   // A client that keeps owners, as cp -p does, sends back what it saw.
   await beta.setattr("/data/made/other", { uid: seen.uid, gid: seen.gid });
-  for (const change of [{ uid: "uid:0" }, { mode: 0o4755 }, { mode: 0o2755 }]) {
-    await assert.rejects(beta.setattr("/data/made/other", change), errno("EPERM"));
+  await assert.rejects(beta.setattr("/data/made/other", { uid: "uid:0" }), errno("EPERM"));
+  for (const mode of [0o4755, 0o2775]) {
+    await beta.setattr("/data/made/other", { mode });
+    await beta.writeFile(`/data/made/${mode}`, "", mode);
+    for (const name of ["other", mode]) {
+      assert.equal((await owner.stat(`/data/made/${name}`)).mode, S.IFREG | mode & 0o777);
+    }
   }
+  await beta.setattr("/data/made", { mode: 0o6775 });
+  assert.equal((await owner.stat("/data/made")).mode, S.IFDIR | 0o2775);
   await assert.rejects(beta.make("/data/null", { mode: S.IFCHR | 0o666, rdev: 0x103 }), errno("EPERM"));
   await using file = await beta.walk("/data/made/other");
   await file.setxattr("user.a", new Uint8Array([1]));
