@@ -314,3 +314,16 @@ Deno.test("a lock file that had been replaced before its open cannot be locked b
   const again = await world.run(mount.open(FILE));
   assert.equal(await world.run(again.lock({ ...LOCK, type: "read" })), false);
 });
+
+Deno.test("sed -i cannot destroy a file whose folder was replaced just before it read the old text", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  await far.rename("/mem/d", "/mem/old");
+  await far.mkdir("/mem/d");
+  await far.writeFile("/mem/d/f", "newer");
+  assert.equal(await mount.readText(FILE), "old");
+  await world.pass(100);
+  await world.run(mount.writeFile(`${DIR}/edited`, "Old"));
+  await assert.rejects(world.run(mount.rename(`${DIR}/edited`, FILE)), { code: "ESTALE" });
+  assert.equal(await far.readText("/mem/d/f"), "newer");
+});

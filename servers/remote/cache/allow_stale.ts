@@ -34,8 +34,8 @@ export function withStaleAnswers(
   files: OpenFiles,
 ): CachedServer {
   const unseen = new UnseenChanges(lookups.clock);
-  const opens = new EarlyOpens(lookups, files, async (early, call) => {
-    const { paths, hadLostName } = await missedBy(early, server, lookups, call);
+  const opens = new EarlyOpens(lookups, files, async (early, isMoved, call) => {
+    const { paths, hadLostName } = await missedBy(early, isMoved, server, lookups, call);
     for (const path of paths) unseen.note(path);
     early.hadLostName = hadLostName;
   });

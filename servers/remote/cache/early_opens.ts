@@ -5,7 +5,7 @@ import type { Handle } from "../handle.ts";
 import type { OpenFiles } from "../open_files.ts";
 import type { Answers } from "./kept_answers.ts";
 import { isRecent, TRUST_MS } from "./leases.ts";
-import type { Lookups } from "./lookups.ts";
+import { isDirectory, type Lookups } from "./lookups.ts";
 import { allowsStale } from "./stale_sessions.ts";
 
 /** Opens that the other node has yet to answer. A further open waits for its own answer. */
@@ -44,11 +44,14 @@ export class EarlyOpens {
   /** Each promise resolves when the real open is answered, and `onDoubt` has finished. */
   readonly #pending = new Map<EarlyOpen, Promise<unknown>>();
 
-  /** `onDoubt` is called if the answer to the real open does not confirm the kept answers. */
+  /**
+   * `onDoubt` is called if the answer to the real open does not confirm the kept answers. `isMoved`: a directory on the way had lost
+   * its name, so the program may have meant another file.
+   */
   constructor(
     readonly lookups: Lookups,
     readonly files: OpenFiles,
-    readonly onDoubt: (early: EarlyOpen, call: RequestContext) => Promise<void>,
+    readonly onDoubt: (early: EarlyOpen, isMoved: boolean, call: RequestContext) => Promise<void>,
   ) {}
 
   /** Undefined if the client has to wait for the other node. */
@@ -63,6 +66,7 @@ export class EarlyOpens {
     const { user } = call;
     // The client's signal ends with its request.
     const lasting = { user, signal: files.link.closing };
+    const checkNames = lookups.beginCheck(lookups.remembered.leadingTo(dentry).filter(isDirectory), lasting);
     const real = lookups.openSame(dentry, flags, lasting)
       .then(({ life, file }) => files.opened({ life, file, place: dentry, flags, user }));
     const early = new EarlyOpen(dentry, real, answers, leases.attrOf(file)!, leases.confirmedMs);
@@ -73,7 +77,11 @@ export class EarlyOpens {
       // After a refusal, the next read waits for the real handle, and reports the reason.
       () => void leases.answers.forget(file.lease),
     );
-    const checked = isConfirmed.then((is) => is ? undefined : this.onDoubt(early, lasting));
+    const checked = isConfirmed.then(async (is) => {
+      // A file keeps its fid and its lease when its directory is moved. A check that fails confirms nothing.
+      const isMoved = await checkNames().then(() => false, () => true);
+      if (isMoved || !is) await this.onDoubt(early, isMoved, lasting);
+    });
     this.#pending.set(early, checked.finally(() => this.#pending.delete(early)));
     return early;
   }
@@ -82,12 +90,20 @@ export class EarlyOpens {
     return this.#open.values().some((early) => early.dentry === dentry);
   }
 
-  /** The unanswered opens at, below and above these dentries, which a change of their names or modes must not overtake. */
+  /**
+   * The unanswered opens at, below and above these dentries, which a change of their names or modes must not overtake. Paths count
+   * too, since another directory may have taken the path of an open.
+   */
   pendingAround(...dentries: (Dentry | undefined)[]): Promise<unknown>[] {
     const isWithin = (top: Dentry | undefined, at: Dentry | undefined): boolean =>
       at !== undefined && (at === top || isWithin(top, at.parent));
+    if (this.#pending.size === 0) return [];
+    const paths = dentries.map((one) => one?.path());
     return [...this.#pending]
-      .filter(([{ dentry }]) => dentries.some((one) => isWithin(one, dentry) || isWithin(dentry, one)))
+      .filter(([{ dentry, path }]) =>
+        dentries.some((one) => isWithin(one, dentry) || isWithin(dentry, one)) ||
+        paths.some((one) => one?.every((name, at) => at >= path.length || name === path[at]))
+      )
       .map(([, checked]) => checked);
   }
 

@@ -436,7 +436,16 @@ export class Lookups {
   async qidAtName(dentry: Dentry, call: RequestContext): Promise<Qid> {
     if (!dentry.parent) return dentry.qid;
     const { from, wname } = this.#routeTo(dentry.parent);
-    const file = await this.#fileAt({ from, wname: [...wname, dentry.name] }, call);
+    return await this.#qidAt({ from, wname: [...wname, dentry.name] }, call);
+  }
+
+  /** The same for a path from the root, which follows no directory that was moved. */
+  qidAtPath(path: readonly string[], call: RequestContext): Promise<Qid> {
+    return this.#qidAt({ from: this.requester.dentries().root, wname: [...path] }, call);
+  }
+
+  async #qidAt(route: Route, call: RequestContext): Promise<Qid> {
+    const file = await this.#fileAt(route, call);
     if (!file) throw missing();
     file.letGo();
     return file.qid;

@@ -28,12 +28,13 @@ export interface Missed {
  */
 export async function missedBy(
   { dentry, path, answers, attr }: EarlyOpen,
+  isMoved: boolean,
   server: Server,
   lookups: Lookups,
   call: RequestContext,
 ): Promise<Missed> {
   try {
-    const now = await lookups.qidAtName(dentry, call);
+    const now = await (isMoved ? lookups.qidAtPath(path, call) : lookups.qidAtName(dentry, call));
     if (now.path !== attr.qid.path) return { paths: [path], hadLostName: true };
     if (!answers.entries) {
       return { paths: now.version === attr.qid.version ? [] : [path], hadLostName: false };
