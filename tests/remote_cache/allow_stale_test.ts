@@ -4,6 +4,7 @@ import { O, S, type Tree } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { PENDING_MAX } from "../../servers/remote/cache/early_opens.ts";
 import { KEPT_MS } from "../../servers/remote/cache/stale_sessions.ts";
+import { SAVE_MS } from "../../servers/remote/cache/unseen_changes.ts";
 import { until } from "../support/slowness.ts";
 import { World, type WorldOptions } from "./world.ts";
 
@@ -248,9 +249,8 @@ for (const [how, change] of Object.entries(FAR_CHANGES)) {
     // A kernel repeats a call that failed with ESTALE.
     await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
     await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
-    // An editor that has read the file again may save it. But that reader may be another program than a running mv.
+    // A new reader may be another program than a running mv.
     assert.equal(await world.run(mount.readText(FILE)), "a newer text");
-    await world.run((await world.run(mount.open(FILE, O.WRONLY | O.TRUNC))).close());
     await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
     await world.pass(1000);
     await world.run(mount.remove(FILE));
@@ -326,4 +326,48 @@ Deno.test("sed -i cannot destroy a file whose folder was replaced just before it
   await world.run(mount.writeFile(`${DIR}/edited`, "Old"));
   await assert.rejects(world.run(mount.rename(`${DIR}/edited`, FILE)), { code: "ESTALE" });
   assert.equal(await far.readText("/mem/d/f"), "newer");
+});
+
+/** A mount that has just been given the old text of the file. */
+async function startOutdated() {
+  const test = await start();
+  await test.far.writeFile("/mem/d/f", "a newer text");
+  assert.equal(await test.mount.readText(FILE), "old");
+  return test;
+}
+
+Deno.test("sed -i.bak cannot move a file away whose old text it has read, and a later mv can", async () => {
+  for (const isRefused of [true, false]) {
+    await using test = await startOutdated();
+    const { world, mount } = test;
+    const move = () => world.run(mount.rename(FILE, `${FILE}.bak`));
+    if (isRefused) await assert.rejects(move(), { code: "ESTALE" });
+    await world.pass(isRefused ? 1000 : SAVE_MS + 200);
+    await world.run(mount.writeFile(`${DIR}/edited`, "Old"));
+    await move();
+    await world.run(mount.rename(`${DIR}/edited`, FILE));
+  }
+});
+
+Deno.test("vim cannot overwrite a file whose old text it has read, although it reads the new one for its backup", async () => {
+  await using test = await startOutdated();
+  const { world, mount } = test;
+  await world.pass(200);
+  assert.equal(await world.run(mount.readText(FILE)), "a newer text");
+  // vim ignores an error of ftruncate(2), so its open has to fail.
+  for (const flags of [O.WRONLY, O.WRONLY | O.TRUNC]) {
+    await assert.rejects(world.run(mount.open(FILE, flags)), { code: "ESTALE" });
+  }
+  for (const flags of [O.WRONLY | O.APPEND, O.RDWR]) await world.run(mount.open(FILE, flags));
+  await world.run(mount.writeFile(`${DIR}/edited`, "A newer text"));
+  await world.run(mount.rename(`${DIR}/edited`, FILE));
+});
+
+Deno.test("an editor that has loaded a missed file again can save it in place", async () => {
+  await using test = await startOutdated();
+  const { world, mount } = test;
+  await world.pass(200);
+  await world.run(mount.readText(FILE));
+  await world.pass(SAVE_MS);
+  await world.run(mount.open(FILE, O.WRONLY | O.TRUNC));
 });

@@ -36,7 +36,7 @@ export function withStaleAnswers(
   const unseen = new UnseenChanges(lookups.clock);
   const opens = new EarlyOpens(lookups, files, async (early, isMoved, call) => {
     const { paths, hadLostName } = await missedBy(early, isMoved, server, lookups, call);
-    for (const path of paths) unseen.note(path);
+    for (const path of paths) unseen.note(path, !early.answers.entries);
     early.hadLostName = hadLostName;
   });
   const sessions = new StaleSessions(lookups.clock);
@@ -70,7 +70,7 @@ export function withStaleAnswers(
     });
   }
 
-  /** The mount has read the current file, or has made it. An open that is still being checked must not undo that. */
+  /** The mount has read the current file, or has made or moved it. An open that is still being checked must not undo that. */
   function noteSeen(dir: Dentry | undefined, name: string, how: "read" | "made", call: RequestContext): void {
     if (!dir || !allowsStale(call)) return;
     lookups.takeSaidMissing(dir, name);
@@ -194,9 +194,11 @@ export function withStaleAnswers(
     open(dentry, flags, call) {
       if (flags & O.TRUNC) {
         opens.noteChange(dentry);
-        return destroying(dentry, "overwrite", call, () => server.open!(dentry, flags, call));
+        return destroying(dentry, "truncate", call, () => server.open!(dentry, flags, call));
       }
       const open = () => openKept(dentry, flags, call);
+      // vim empties the file with ftruncate(2), and writes even if that fails.
+      if ((flags & (O.ACCMODE | O.APPEND)) === O.WRONLY) return destroying(dentry, "write", call, open);
       if (canWrite(flags)) return open();
       if (!isDirectory(dentry)) {
         return behindAhead(dentry.parent, call, (ahead, path) => ahead.opensFile(path, dentry.name), open);
@@ -263,7 +265,7 @@ export function withStaleAnswers(
         return afterOpens(handle || change.mode === undefined ? [] : [dentry], call, set);
       }
       opens.noteChange(dentry);
-      return destroying(dentry, "overwrite", call, set);
+      return destroying(dentry, "truncate", call, set);
     },
     create: (dir, name, what, flags, call) =>
       addName(dir, name, call, () => server.create!(dir, name, what, flags, call)),
@@ -283,10 +285,13 @@ export function withStaleAnswers(
         );
       }
       const replaced = dir.children.get(name);
+      const { parent: oldDir, name: oldName } = dentry;
       await afterOpens([dentry, replaced ?? dir], call, () => {
-        if (!noReplace) refuseUnseen(dir, name, "overwrite", call);
+        refuseUnseen(oldDir, oldName, "move", call);
+        if (!noReplace) refuseUnseen(dir, name, "replace", call);
         return server.rename!(dentry, dir, name, noReplace, call);
       });
+      noteSeen(oldDir, oldName, "made", call);
       noteSeen(dir, name, "made", call);
     },
   };

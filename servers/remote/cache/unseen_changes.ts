@@ -4,8 +4,19 @@ import { type Clock, isRecent, TRUST_MS } from "./leases.ts";
 import { KEPT_MS } from "./stale_sessions.ts";
 
 const PATHS_MAX = 4096;
+/** A program that saves within this time of its read may have got an old modification time too, so its own check fails. */
+export const SAVE_MS = 3000;
 
-export type Destruction = "remove" | "overwrite";
+/** `replace` is a rename onto the path, `move` one away from it, and `write` an open that neither reads nor appends. */
+export type Destruction = "remove" | "replace" | "truncate" | "write" | "move";
+
+interface Missed {
+  readonly notedMs: number;
+  /** The mount has read an older text of this file. Otherwise it has only missed a name. */
+  readonly isOutdated: boolean;
+  refusedMs?: number;
+  isRead?: true;
+}
 
 /**
  * The paths whose newest contents a mount with `--allow-stale` has missed, because it was given kept answers just after a change.
@@ -13,7 +24,7 @@ export type Destruction = "remove" | "overwrite";
  * The refusal ends a second after the last attempt, so that a user can repeat the command.
  */
 export class UnseenChanges {
-  readonly #paths = new Map<string, { readonly notedMs: number; refusedMs?: number; isRead?: true }>();
+  readonly #paths = new Map<string, Missed>();
 
   constructor(readonly clock: Clock) {}
 
@@ -21,8 +32,8 @@ export class UnseenChanges {
     return this.#paths.size === 0;
   }
 
-  note(names: readonly string[]): void {
-    evictOldest(this.#paths.set(names.join("/"), { notedMs: this.clock.nowMs() }), PATHS_MAX);
+  note(names: readonly string[], isOutdated: boolean): void {
+    evictOldest(this.#paths.set(names.join("/"), { notedMs: this.clock.nowMs(), isOutdated }), PATHS_MAX);
   }
 
   /** An editor may save a file that it has read. A removal is still refused, since the reader need not be the program that removes it. */
@@ -44,7 +55,7 @@ export class UnseenChanges {
     let refused: string | undefined;
     for (const path of pathsTo(names)) {
       const missed = this.#paths.get(path);
-      if (!missed || missed.isRead && change === "overwrite") continue;
+      if (!missed || !this.#forbids(missed, change)) continue;
       const isOver = missed.refusedMs === undefined
         ? !isRecent(clock, missed.notedMs, KEPT_MS)
         : !isRecent(clock, missed.refusedMs, TRUST_MS);
@@ -60,6 +71,27 @@ export class UnseenChanges {
       "ESTALE",
       `/${refused} changed on the other node just before this mount read it: repeat the command after a second`,
     );
+  }
+
+  /**
+   * Editors and `sed -i.bak` make a backup before they save. A move would leave the name empty once the save is refused, and the read
+   * for a copy does not mean that the editor knows the new text.
+   */
+  #forbids({ notedMs, refusedMs, isOutdated, isRead }: Missed, change: Destruction): boolean {
+    const mayBeSaving = isOutdated &&
+      (isRecent(this.clock, notedMs, SAVE_MS) || isRecent(this.clock, refusedMs, TRUST_MS));
+    switch (change) {
+      case "remove":
+        return true;
+      case "replace":
+        return !isRead;
+      case "truncate":
+        return !isRead || mayBeSaving;
+      case "write":
+        return mayBeSaving;
+      case "move":
+        return !isRead && mayBeSaving;
+    }
   }
 }
 
