@@ -5,6 +5,7 @@ import {
   NineError,
   O,
   type RequestContext,
+  then,
   type User,
 } from "../9p/mod.ts";
 import { Guard } from "./guard.ts";
@@ -65,7 +66,10 @@ export class Sight {
     const call: RequestContext = { user, signal: NEVER };
     try {
       // These calls are synchronous: the guard's queries throw instead of returning a promise.
-      passing(this.tree.members(dir), (member) => this.#guard.open(member, O.RDONLY, call));
+      passing(this.tree.members(dir), (member) => {
+        this.#guard.open(member, O.RDONLY, call);
+        this.#openOnDisk(member, call);
+      });
       let node = dir;
       for (let depth = 0; depth < DEPTH_MAX; depth++) {
         passing(this.tree.members(node), (member) => this.#guard.walk(member, call));
@@ -78,6 +82,14 @@ export class Sight {
       // A check that fails or would have to wait hides the event.
       return false;
     }
+  }
+
+  /** In a served folder the kernel may refuse the node's process, whatever the policies allow. Only such a source has `watch`. */
+  #openOnDisk(member: Node, call: RequestContext): void {
+    const backing = this.tree.backing(member, undefined);
+    if (!backing?.mount.source.watch) return;
+    const { mount: { server }, inner } = backing;
+    atOnce(then(server.open!(inner, O.RDONLY, call), (handle) => server.close?.(inner, handle, call)));
   }
 
   #attr(node: Node): Attr {

@@ -258,7 +258,7 @@ export function log(options: LogOptions): Log {
     event(event, view = () => undefined) {
       const time = new Date(now()).toISOString();
       feed.push((user) => {
-        const isTheirs = user.standing === "owner" || event.user === user.name;
+        const isTheirs = user.standing === "owner" || event.user === user.name && event.via === undefined;
         const seen = isTheirs ? event : view(user);
         const shown = seen && user.scopes ? options.inScopes?.(user.scopes, seen) : seen;
         return shown && { time, ...shown };

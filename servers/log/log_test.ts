@@ -42,6 +42,14 @@ Deno.test("log: a read of events waits for the next change, and an aborted one l
   assert.match(await events.read(), /"\/b"/);
 });
 
+Deno.test("log: a change that another node reports is nobody's own", async () => {
+  const logs = log({ uid: "o", gid: "o" });
+  const events = await reader(logs, user("node:alpha"));
+  logs.event({ ...event("/relayed", "node:alpha"), via: "alpha" });
+  logs.event(event("/own", "node:alpha"));
+  assert.doesNotMatch(await events.read(), /relayed/);
+});
+
 Deno.test("log: events can be walked to, but what goes through a tree does not come across a file that waits", async () => {
   const { server } = log({ uid: "o", gid: "o" });
   const call: RequestContext = { user: user("owner", "owner"), signal: new AbortController().signal };

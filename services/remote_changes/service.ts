@@ -6,12 +6,12 @@ import { declareService } from "../../node/service/declaration.ts";
 export const remoteChanges = declareService({
   name: "remote-changes",
   needs: { log },
-  start({ namespace, servers, owned, call }, { log }) {
+  start({ namespace, servers, call }, { log }) {
     let followed: FollowedChanges | undefined;
 
     log.watched.subscribe((isWatched) => {
       followed?.close();
-      followed = isWatched ? new FollowedChanges(namespace, owned.uid, call) : undefined;
+      followed = isWatched ? new FollowedChanges(namespace, call) : undefined;
       followed?.renew(servers.remotes);
     });
     servers.remotesChanged.subscribe(() => followed?.renew(servers.remotes));

@@ -1,4 +1,3 @@
-import type { Principal } from "../../../9p/mod.ts";
 import type { ChangeEvent } from "../../../namespace/mod.ts";
 
 const PATH_MAX = 16 * 1024;
@@ -16,16 +15,21 @@ const EVENTS: Readonly<Record<string, ChangeEvent["event"]>> = {
 
 /**
  * Parses lines of another node's `/log/events` into changes, with that node's paths. Leaves out events that it relays from
- * further nodes. `by` is their user here, as that node's users mean nothing on this one.
+ * further nodes. Their user is the node `via`, as its own users mean nothing here.
  */
-export function changesIn(lines: Uint8Array, by: Principal, via: string): ChangeEvent[] {
+export function changesIn(lines: Uint8Array, via: string): ChangeEvent[] {
+  const by = byNode(via);
   return new TextDecoder().decode(lines).split("\n").flatMap((line): ChangeEvent[] => {
     const { event, path, from, via: further } = parse(line);
     const known = typeof event === "string" && Object.hasOwn(EVENTS, event) ? EVENTS[event] : undefined;
     if (known === undefined || further !== undefined || !isPath(path)) return [];
-    if (known !== "rename") return [{ event: known, path, user: by, via }];
-    return isPath(from) ? [{ event: known, path, from, user: by, via }] : [];
+    if (known !== "rename") return [{ event: known, path, ...by }];
+    return isPath(from) ? [{ event: known, path, from, ...by }] : [];
   });
+}
+
+export function byNode(via: string): Pick<ChangeEvent, "user" | "via"> {
+  return { user: `node:${via}`, via };
 }
 
 function parse(line: string): Record<string, unknown> {

@@ -1,7 +1,7 @@
-import { Errno, errnoOf, type FileServer, O, type Principal, type RequestContext } from "../../../9p/mod.ts";
+import { Errno, errnoOf, type FileServer, O, type RequestContext } from "../../../9p/mod.ts";
 import type { ChangeEvent, Namespace } from "../../../namespace/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { changesIn } from "./changes_in.ts";
+import { byNode, changesIn } from "./changes_in.ts";
 import { OwnChanges } from "./own_changes.ts";
 
 type Server = FileServer<object>;
@@ -18,7 +18,7 @@ export class FollowedChanges {
   readonly #following = new Map<Server, AbortController>();
   readonly #own: OwnChanges;
 
-  constructor(readonly namespace: Namespace, readonly by: Principal, readonly call: RequestContext) {
+  constructor(readonly namespace: Namespace, readonly call: RequestContext) {
     this.#own = new OwnChanges(namespace.events);
   }
 
@@ -62,11 +62,11 @@ export class FollowedChanges {
       const handle = await server.open!(events, O.RDONLY, call);
       try {
         // Any file may have changed while the peer was away.
-        if (!isFirst) await this.#tell(server, [{ event: "restore", path: "/", user: this.by, via }]);
+        if (!isFirst) await this.#tell(server, [{ event: "restore", path: "/", ...byNode(via) }]);
         while (true) {
           const bytes = await server.read!(events, handle, 0, new Uint8Array(EVENTS_BYTES), call);
           if (typeof bytes === "number" || bytes.byteLength === 0) return;
-          await this.#tell(server, changesIn(bytes, this.by, via));
+          await this.#tell(server, changesIn(bytes, via));
         }
       } finally {
         await server.close?.(events, handle, call);

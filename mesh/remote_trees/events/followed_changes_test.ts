@@ -14,7 +14,7 @@ Deno.test("a change on another node is announced here once, under its local path
   const unlisten = namespace.events.listen(({ event, path, from, via }) =>
     events.push([event, ...(from ? [from] : []), path, ...(via ? [`by ${via}`] : [])].join(" "))
   );
-  const followed = new FollowedChanges(namespace, "owner", call);
+  const followed = new FollowedChanges(namespace, call);
   try {
     await peers.add({ key: "aa", name: "alpha", presence, connect: (signal) => dial(there.address, signal) });
     followed.renew(servers.remotes);
@@ -67,8 +67,8 @@ Deno.test("changesIn: accepts only clean paths, and no relayed events", () => {
     null,
   ];
   const text = `${lines.map((line) => JSON.stringify(line)).join("\n")}\n{"event":`;
-  const by = { user: "owner", via: "alpha" };
-  assert.deepEqual<ChangeEvent[]>(changesIn(new TextEncoder().encode(text), "owner", "alpha"), [
+  const by = { user: "node:alpha", via: "alpha" };
+  assert.deepEqual<ChangeEvent[]>(changesIn(new TextEncoder().encode(text), "alpha"), [
     { event: "write", path: "/a", ...by },
     { event: "rename", path: "/b", from: "/a", ...by },
     { event: "restore", path: "/c", ...by },

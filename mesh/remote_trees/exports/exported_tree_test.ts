@@ -27,6 +27,8 @@ interface Node extends AsyncDisposable {
   readonly owner: Tree;
   readonly beta: Tree;
   readonly reports: ErrorReport[];
+  /** Mounts a server as a host folder is mounted. */
+  serve(server: FileServer<object>, at: string): Promise<unknown>;
   allow(...exports: Partial<ExportConfig>[]): void;
 }
 
@@ -60,6 +62,12 @@ async function node(...exports: Partial<ExportConfig>[]): Promise<Node> {
     owner,
     beta,
     reports,
+    serve: (server, at) =>
+      tree.policies.namespace.mount(server, at, { user: users.owner, signal: new AbortController().signal }, {
+        label: at,
+        isExportable: true,
+        watch: () => undefined,
+      }),
     allow: (...exports) => exported.set(all(exports)),
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   };
@@ -190,6 +198,26 @@ Deno.test("changed exports apply to files that are already open", async () => {
   await assert.rejects(beta.stat("/data"), errno("ENOENT"));
   both.allow({ write: true });
   assert.equal(await file.write(0, into), 10);
+});
+
+Deno.test("another node gets no events from a served folder that the node's process may not list", async () => {
+  await using both = await node({ path: "/disk" });
+  const { owner, beta } = both;
+  // The kernel would refuse root nothing.
+  const files = mem() as FileServer<object>;
+  await both.serve({
+    ...files,
+    open(file, flags, call) {
+      if (files.name(file) === "closed") throw new NineError("EACCES", "The mode is 311");
+      return files.open!(file, flags, call);
+    },
+  }, "/disk");
+  await owner.mkdir("/disk/closed");
+  await using events = await beta.open("/log/events");
+  await owner.mkdir("/disk/closed/hidden");
+  await owner.mkdir("/disk/shown");
+  const lines = new TextDecoder().decode(await events.readBytes(0, 4096)).trim().split("\n");
+  assert.deepEqual(lines.map((line) => JSON.parse(line).path), ["/disk/shown"]);
 });
 
 Deno.test("an export that cannot be looked up fails the listing, and does not look deleted", async () => {

@@ -100,7 +100,7 @@ Deno.test("a tree's connection ends when idle, but not under an open file or a r
 
   const paths: string[] = [];
   const unlisten = namespace.events.listen(({ path }) => paths.push(path));
-  const followed = new FollowedChanges(namespace, "owner", call);
+  const followed = new FollowedChanges(namespace, call);
   followed.renew(servers.remotes);
   await using other = await Tree.dial(there.address);
   await until("alpha's changes are followed", async () => {
