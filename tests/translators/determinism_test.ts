@@ -39,7 +39,7 @@ async function readAll(tree: Tree): Promise<Record<string, string>> {
 
 test("modules give the same bytes on every run, at the same time, and after a restart", async () => {
   await using node = await computingNode(Object.keys(INPUTS), {
-    prepare: (home) => put(home, "chance", wasmOfText(CHANCE)),
+    prepare: (home) => put(home, "chance", wasmOfText(CHANCE), "clock: fixed"),
   });
   const { tree, node: { home } } = node;
   for (const name of MODULES) await tree.writeFile(`/data/${name}`, INPUTS[name] ?? name);
@@ -134,7 +134,9 @@ const READS_AND_CHANCE = CHANCE.replace(
 );
 
 test("chance and the clock follow from module, input and arguments alone", async () => {
-  await using node = await computingNode([], { prepare: (home) => put(home, "chance", wasmOfText(CHANCE)) });
+  await using node = await computingNode([], {
+    prepare: (home) => put(home, "chance", wasmOfText(CHANCE), "clock: fixed"),
+  });
   const { tree } = node;
   for (const [name, content] of [["a", "same"], ["b", "same"], ["c", "other"]]) {
     await tree.writeFile(`/data/${name}`, content);

@@ -157,7 +157,7 @@ Deno.test("a translator in TypeScript", async (t) => {
     await Deno.writeTextFile(`${project}/manifest.yaml`, "name: dice\n");
     await Deno.writeTextFile(`${project}/cases.yaml`, "- {name: plain, input: a, output: a}\n");
     for (
-      const [load, note] of [["Date.now()", /^$/], [
+      const [load, note] of [["Date.now()", /no image.*date/], [
         "Math.random()",
         /no image.*uses random numbers/,
       ]] as const
