@@ -257,7 +257,7 @@ export class FuseSession implements Receiver {
     request.hasEffect = WITH_EFFECT.has(opcode);
     const { stamp } = cache;
     try {
-      const inode = inodes.get(nodeid);
+      const inode = this.#replay?.inodeFor(request) ?? inodes.get(nodeid);
       this.#fs.lengths.heardFrom(request.header.pid, inode, opcode === Opcode.READ);
       // Without an open file, a SETATTR cannot come from a descriptor.
       if (

@@ -8,6 +8,42 @@ import { networkMissing } from "./network.ts";
 
 const WAIT_MS = 60_000;
 const INOTIFY = new URL("../interop/fuse/inotify.py", import.meta.url).pathname;
+const WATCH = new URL("../interop/fuse/watch.py", import.meta.url).pathname;
+
+/** Collects the lines of watch.py. */
+class Watcher implements AsyncDisposable {
+  #text = "";
+  readonly #child: Deno.ChildProcess;
+  readonly #reading: Promise<void>;
+
+  constructor(path: string) {
+    this.#child = new Deno.Command("python3", { args: [WATCH, path], stdout: "piped" }).spawn();
+    this.#reading = this.#child.stdout.pipeThrough(new TextDecoderStream())
+      .pipeTo(new WritableStream({ write: (text) => void (this.#text += text) }));
+  }
+
+  get heard(): string[] {
+    return this.#text.split("\n");
+  }
+
+  /** Resolves when the watch is in force. `served` is the same folder on the other node's disk. */
+  async begin(served: string): Promise<void> {
+    await this.hears("watching");
+    for (const name of ["first", "second"]) {
+      await Deno.writeTextFile(`${served}/${name}`, "");
+      await this.hears(`modify ${name}`);
+    }
+  }
+
+  async hears(line: string): Promise<void> {
+    await until(() => `${line} after ${this.heard}`, () => this.heard.includes(line), WAIT_MS);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#child.kill();
+    await Promise.all([this.#child.status, this.#reading]);
+  }
+}
 
 interopTest(
   "a mount of NODE:PATH behaves like a disk",
@@ -86,6 +122,30 @@ interopTest(
         while (!heard.has(name)) heard.add((await events.next()).value.paths[0].split("/").at(-1));
       }
       assert.deepEqual(["stale", "output", "renamed"].filter((name) => heard.has(name)), []);
+    });
+
+    await t.step("watchers hear that their folder was removed or rebuilt", async () => {
+      const changes = ["rm -r dist", "rm -r dist && mkdir dist", "rm -r ../nested", "rm dist/*"];
+      await Promise.all(["removed", "rebuilt", "nested", "emptied"].map(async (name, at) => {
+        await sh('mkdir -p "$1"/dist && touch "$1"/dist/app', `${served}/${name}`);
+        await using watcher = new Watcher(`${far}/${name}/dist`);
+        await watcher.begin(`${served}/${name}/dist`);
+        await sh(`cd "$1" && ${changes[at]}`, `${served}/${name}`);
+        await watcher.hears("remove app");
+        if (name === "emptied") await Deno.remove(`${served}/${name}/dist`);
+        await watcher.hears("gone .");
+      }));
+      await Deno.writeTextFile(`${far}/rebuilt/dist/app`, "new");
+      assert.equal(await Deno.readTextFile(`${served}/rebuilt/dist/app`), "new");
+    });
+
+    await t.step("a watched folder that is moved is not reported as removed", async () => {
+      await sh('mkdir -p "$1"/moved/dist && touch "$1"/moved/dist/app', served);
+      await using watcher = new Watcher(`${far}/moved/dist`);
+      await watcher.begin(`${served}/moved/dist`);
+      await sh('cd "$1"/moved && mv dist old && mkdir dist && touch old/later', served);
+      await watcher.hears("create later");
+      assert.deepEqual(watcher.heard.filter((line) => /^(remove|gone)/.test(line)), []);
     });
 
     await t.step({

@@ -1,8 +1,8 @@
-import { Qt, reasonOf } from "../../../9p/mod.ts";
+import { Errno, errnoOf, Qt, reasonOf } from "../../../9p/mod.ts";
 import { looksStored } from "../../../9p/leases/mod.ts";
 import { WatchClient, type WatchedFile, WATCHES_MAX, type WatchReport } from "../../../9p/watches/mod.ts";
 import type { FileSystem } from "../file_system.ts";
-import type { Inode } from "../inodes.ts";
+import { type Inode, lineOf } from "../inodes.ts";
 import { UNINTERRUPTED } from "../kernel/request.ts";
 import type { Replay } from "./replay.ts";
 import { watchedInodes } from "./watchers.ts";
@@ -44,6 +44,8 @@ interface Watch {
   /** The listing that is arriving. */
   entries: Entry[];
   ended?: { readonly atMs: number; readonly isRefused: boolean };
+  /** Set while it is being found out whether the directory was moved or removed, and after a removal. */
+  isLost?: boolean;
 }
 
 /**
@@ -140,8 +142,10 @@ export class DistantWatches {
         for (const dir of inode.isDirectory ? [inode] : inode.dentries.map(({ dir }) => dir)) wanted.add(dir);
       }
     }
-    for (const [id, { dir }] of this.#watches) {
+    for (const [id, watch] of this.#watches) {
+      const { dir } = watch;
       if (wanted.has(dir) && inodes.pathOf(dir) !== undefined) continue;
+      if (wanted.has(dir)) this.#follow(watch);
       this.#watches.delete(id);
       this.#client.unwatch(id);
     }
@@ -150,6 +154,7 @@ export class DistantWatches {
       if (below === undefined || !this.#isDistant(dir)) continue;
       const path = rootPath + below || "/";
       const watch = this.#watches.get(dir.id);
+      if (watch?.isLost) continue;
       if (watch) {
         const mayAskAgain = this.#sinceMs !== undefined && watch.ended &&
           performance.now() - watch.ended.atMs > REFUSED_MS;
@@ -174,9 +179,16 @@ export class DistantWatches {
   }
 
   async #take(reports: readonly WatchReport[]): Promise<void> {
+    // The other node watches by path, so a further listing may be that of a new directory.
+    await Promise.all(reports.map(async (report) => {
+      const watch = this.#watches.get(report.id);
+      const isListedAgain = report.kind === "listed" && watch?.sinceMs === undefined;
+      const isInDoubt = isListedAgain || report.kind === "ended" && report.isRefused;
+      if (watch && isInDoubt && await this.#hasLostPath(watch.dir)) this.#follow(watch);
+    }));
     for (const report of reports) {
       const watch = this.#watches.get(report.id);
-      if (!watch) continue;
+      if (!watch || watch.isLost) continue;
       if (report.kind === "entry") {
         if (watch.entries.length < NAMES_MAX) watch.entries.push(report);
       } else if (report.kind === "listed") this.#compare(watch);
@@ -189,6 +201,41 @@ export class DistantWatches {
       }
     }
     await this.replay.room();
+  }
+
+  /** Finds out where the directory has gone. The watch goes along with a move, and ends with a removal. */
+  async #follow(watch: Watch): Promise<void> {
+    if (watch.isLost) return;
+    const { dir } = watch;
+    watch.isLost = true;
+    this.#client.unwatch(dir.id);
+    this.#ended(watch, true);
+    if (!await this.fs.moves.find(dir, UNINTERRUPTED) && await this.#hasLostPath(dir)) {
+      return this.replay.removed(dir, watch.files);
+    }
+    watch.isLost = false;
+    if (!this.#isLooking) this.#lookIn(LOOK_MS);
+  }
+
+  /** False also where the other node does not say. */
+  async #hasLostPath(dir: Inode): Promise<boolean> {
+    for (const inode of lineOf(dir).reverse()) {
+      if (!inode.place) continue;
+      const file = await this.#fileAt(inode.place.dir, inode.place.name);
+      if (file === undefined) return false;
+      if (file !== Number(inode.attr.qid.path)) return true;
+    }
+    return false;
+  }
+
+  /** The qid.path of the file that the mount shows under that name. Undefined if the walk fails for another reason. */
+  async #fileAt(dir: Inode, name: string): Promise<number | "missing" | undefined> {
+    const { server } = this.fs;
+    try {
+      return Number(server.qid(await server.walk(dir.node, name, UNINTERRUPTED)).path);
+    } catch (thrown) {
+      return errnoOf(thrown) === Errno.ENOENT ? "missing" : undefined;
+    }
   }
 
   /** Raises the events that were missed before this listing. */

@@ -30,8 +30,8 @@ const LOOKED_AHEAD = 64;
 const TRIES_MAX = 5;
 /** Node IDs from here on are no file's. */
 const FIRST_PHANTOM = 2 ** 50;
-/** The only requests of the replayer that reach the server. */
-const PASSED: readonly number[] = [Opcode.GETATTR, Opcode.OPENDIR, Opcode.RELEASEDIR];
+/** A directory at the top of the mount that only the replayer finds. It has the directories that were removed on the server. */
+const LIMBO = FIRST_PHANTOM;
 
 interface Changed {
   readonly dir: Inode;
@@ -44,6 +44,8 @@ interface Changed {
   readonly isNew: boolean;
   /** Set if the node has said what the name leads to, so that no walk is needed. */
   readonly reported?: { readonly known: WatchedFile | undefined; readonly found: WatchedFile | undefined };
+  /** Stands for the removal of `dir` itself, which had these files. */
+  readonly lastFiles?: ReadonlyMap<string, WatchedFile>;
 }
 
 type Call = Pick<Order, "does" | "isDirectory"> & {
@@ -54,7 +56,12 @@ type Call = Pick<Order, "does" | "isDirectory"> & {
 };
 
 /** The call that the replayer is making. */
-type Current = Changed & Call & { isFaked?: boolean; isMade?: boolean };
+type Current = Changed & Call & {
+  isInLimbo: boolean;
+  isRaised?: boolean;
+  isFaked?: boolean;
+  isMade?: boolean;
+};
 
 /**
  * Raises inotify events for what others change. The kernel raises them only for system calls, so a process of ours makes the
@@ -67,7 +74,9 @@ export class Replay {
   #isRunning = false;
   #process: ReplayerProcess | undefined;
   #current: Current | undefined;
-  #nextPhantom = FIRST_PHANTOM;
+  #nextPhantom = LIMBO + 1;
+  /** The files whose events could not be raised, as happens when their directory has just been removed too. */
+  readonly #unreached = new WeakMap<Inode, Map<string, WatchedFile>>();
   /** The inode numbers that programs watch. They are looked up once for each batch of changes, if it needs them. */
   #watched: Promise<Set<number>> | undefined;
 
@@ -119,6 +128,13 @@ export class Replay {
     if (!this.#isRunning) this.#run();
   }
 
+  /** The directory was removed on the server, with these files. */
+  removed(dir: Inode, lastFiles: ReadonlyMap<string, WatchedFile>): void {
+    const name = `${dir.id}`;
+    this.#queue.set(name, { dir, name, before: dir, isOfName: true, isNew: false, lastFiles });
+    if (!this.#isRunning) this.#run();
+  }
+
   /** Resolves when the queue has room. `found` drops nothing, so its caller waits for this. */
   async room(): Promise<void> {
     while (this.#queue.size >= QUEUED_MAX / 2) await sleep(PAUSE_MS);
@@ -126,7 +142,13 @@ export class Replay {
 
   /** The handler for a request of the replayer; undefined if the usual one applies. */
   operationFor({ header }: Request): Operation | undefined {
-    return header.pid === this.#process?.pid && !PASSED.includes(header.opcode) ? this.#answer : undefined;
+    if (header.pid !== this.#process?.pid) return undefined;
+    return header.opcode === Opcode.GETATTR && !this.#current?.isInLimbo ? undefined : this.#answer;
+  }
+
+  /** `LIMBO` has no inode, so the removed directory stands in for it. */
+  inodeFor({ header }: Request): Inode | undefined {
+    return header.nodeid === LIMBO && header.pid === this.#process?.pid ? this.#current?.dir : undefined;
   }
 
   async #run(): Promise<void> {
@@ -164,7 +186,7 @@ export class Replay {
       this.#watched = undefined;
       for (const [at, change] of changes.entries()) {
         if (at % LOOKED_AHEAD === 0) await this.#lookAhead(changes.slice(at, at + LOOKED_AHEAD));
-        await this.#replay(change, process);
+        await (change.lastFiles ? this.#replayRemoval(change, process) : this.#replay(change, process));
       }
       if (performance.now() > untilMs) return;
       await sleep(PAUSE_MS);
@@ -187,7 +209,33 @@ export class Replay {
     }
   }
 
-  async #replay(change: Changed, process: ReplayerProcess): Promise<void> {
+  /** By way of `LIMBO`, since a new directory may have the name, and the watchers of its parent have had their event. */
+  async #replayRemoval(change: Changed, process: ReplayerProcess): Promise<void> {
+    const { dir, lastFiles } = change;
+    const { inodes } = this.fs;
+    for (const [name, known] of new Map([...this.#unreached.get(dir) ?? [], ...lastFiles!])) {
+      const reported = { known, found: undefined };
+      const before = dir.children?.get(name);
+      await this.#replay({ dir, name, before, isOfName: true, isNew: false, reported }, process, true);
+    }
+    // The kernel treats the inode as dead from now on, so no lookup may give it again.
+    for (const { dir: above, name } of dir.dentries) inodes.unlink(above, name);
+    dir.place = undefined;
+    await this.#call(
+      { ...change, does: "remove", isDirectory: true, isInLimbo: true },
+      `/${process.xattr}`,
+      process,
+    );
+  }
+
+  /** Has the replayer make the call in the folder at that path of the mount. */
+  #call(current: Current, below: string, process: ReplayerProcess): Promise<void> {
+    const { does, isDirectory, name } = this.#current = current;
+    const folder = [...bytesOfPath(this.mounted.path + below)];
+    return process.run({ does, isDirectory, folder, name: [...bytesOfName(name)] });
+  }
+
+  async #replay(change: Changed, process: ReplayerProcess, isInLimbo = false): Promise<void> {
     const { dir, name, reported } = change;
     const calls = await this.#whatHappened(change);
     // One report stands for a new file and the writes to it.
@@ -195,23 +243,24 @@ export class Replay {
       calls.push({ does: "modify", isDirectory: false });
     }
     for (const call of calls) {
-      const below = this.fs.inodes.pathOf(dir);
-      if (below === undefined) return;
-      const { does, isDirectory, isReplaced } = call;
-      const order = {
-        does,
-        isDirectory,
-        folder: [...bytesOfPath(this.mounted.path + below)],
-        name: [...bytesOfName(name)],
-      };
-      const current: Current = this.#current = { ...change, ...call };
-      if (!isReplaced) await process.run(order);
+      const below = isInLimbo ? `/${process.xattr}/${dir.id}` : this.fs.inodes.pathOf(dir);
+      const { isReplaced } = call;
+      const current: Current = { ...change, ...call, isInLimbo };
+      if (below === undefined) return this.#noteUnreached(change);
+      if (!isReplaced) await this.#call(current, below, process);
       // The removal needs a lookup, and a program may put the new file into the kernel's cache at any moment.
       for (let tries = 0; isReplaced && !current.isFaked && tries < TRIES_MAX; tries++) {
         await this.fs.device.invalidateEntry(dir.id, name, false);
-        await process.run(order);
+        await this.#call(current, below, process);
       }
+      if (current.isRaised) this.#unreached.get(dir)?.delete(name);
+      else this.#noteUnreached(change);
     }
+  }
+
+  #noteUnreached({ dir, name, reported }: Changed): void {
+    const files = this.#unreached.getOrInsert(dir, new Map());
+    if (reported?.known && files.size < QUEUED_MAX) files.set(name, reported.known);
   }
 
   async #whatHappened(change: Changed): Promise<Call[]> {
@@ -257,17 +306,25 @@ export class Replay {
         throw new NineError("ENODATA", "No such attribute");
       case Opcode.LOOKUP:
         return await this.#lookup(inode, request.name(), request);
+      // Attributes that the kernel does not keep.
+      case Opcode.GETATTR: {
+        const attr = request.header.nodeid === LIMBO ? { ...inode.attr, mode: S.IFDIR | 0o777 } : inode.attr;
+        return (out) => this.fs.putAttr(out.put(abi.attr_out, {}), attr, inode);
+      }
       case Opcode.SETATTR: {
         const attr = await this.fs.getattr(inode, undefined, request);
+        current.isRaised = true;
         return (out) => this.fs.putAttr(out.put(abi.attr_out, {}), attr, inode);
       }
       case Opcode.MKDIR:
       case Opcode.MKNOD:
-        current.isMade = true;
+        current.isMade = current.isRaised = true;
         return this.#phantom();
       case Opcode.UNLINK:
       case Opcode.RMDIR:
-        if (current.isFaked) return;
+        if (!current.isFaked) break;
+        current.isRaised = true;
+        return;
     }
     throw new NineError("EPERM", "A replayed call changes nothing");
   };
@@ -275,6 +332,15 @@ export class Replay {
   /** A new name is not there yet, and a removed one still is. A file that has taken a removed name meanwhile is left alone. */
   #lookup(dir: Inode, name: string, request: Request): Reply | Promise<Reply> {
     const current = this.#current!;
+    if (current.isInLimbo && name === this.#process!.xattr) {
+      const attr = { ...current.dir.attr, mode: S.IFDIR | 0o777 };
+      return (out) => this.fs.putAttr(out.put(abi.entry_out, { nodeid: LIMBO }), attr, dir);
+    }
+    if (request.header.nodeid === LIMBO) {
+      if (!this.fs.inodes.has(dir)) throw new NineError("ENOENT", "No program has the directory any more");
+      current.isFaked = current.lastFiles !== undefined;
+      return this.#entryOf(dir);
+    }
     const known = dir.children?.get(name);
     const mayRemove = known === undefined || known === current.before || current.isReplaced;
     const isFaked = dir === current.dir && name === current.name &&
@@ -293,8 +359,12 @@ export class Replay {
     const hasOtherName = before.dentries.some((one) => one.dir !== dir || one.name !== name);
     if (before.opens.length > 0 || hasOtherName) return undefined;
     this.fs.lengths.told(before, before.attr.size);
-    before.lookups++;
-    return (out) => this.fs.putAttr(out.put(abi.entry_out, { nodeid: before.id }), before.attr, before);
+    return this.#entryOf(before);
+  }
+
+  #entryOf(inode: Inode): Reply {
+    inode.lookups++;
+    return (out) => this.fs.putAttr(out.put(abi.entry_out, { nodeid: inode.id }), inode.attr, inode);
   }
 
   /** An entry that has already expired, so the next use of its name looks it up again. */

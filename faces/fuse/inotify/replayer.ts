@@ -18,13 +18,16 @@ export interface Order {
 /** UTIME_OMIT and UTIME_NOW: a new mtime alone is IN_MODIFY. */
 const TIMES = BigInt64Array.of(0n, 2n ** 30n - 2n, 0n, 2n ** 30n - 1n);
 
-const password = new TextEncoder().encode(`${Deno.env.get("LUX9_REPLAY_XATTR")}\0`);
+const encoder = new TextEncoder();
+const password = encoder.encode(`${Deno.env.get("LUX9_REPLAY_XATTR")}\0`);
 
 for await (const line of createInterface({ input: process.stdin })) {
   const order: Order = JSON.parse(line);
-  const fd = c.open(Uint8Array.of(...order.folder, 0), OPEN.DIRECTORY, 0);
+  const fd = c.open(Uint8Array.of(...order.folder, 0), OPEN.PATH | OPEN.DIRECTORY, 0);
+  // A directory that was removed on the server cannot be opened, and fgetxattr(2) refuses O_PATH.
+  const opened = encoder.encode(`/proc/self/fd/${fd}\0`);
   // The path may lead elsewhere by now, where the call would be real. Only our daemon knows this attribute.
-  if (c.fgetxattr(fd, password, null, 0) === 0) replay(fd, order);
+  if (c.getxattr(opened, password, null, 0) === 0) replay(fd, order);
   c.close(fd);
   Deno.stdout.writeSync(Uint8Array.of(0x0a));
 }

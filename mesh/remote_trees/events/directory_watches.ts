@@ -40,6 +40,8 @@ interface Watch {
   node?: Node;
   /** The qid.paths of its members that the reader may list. */
   members: readonly U64[];
+  /** The `nameKey` of each of them, by which its removal is reported. */
+  names: readonly string[];
   /** Set while another node has it. */
   relay?: WatchClient;
   /** The names that are still to be reported; undefined if the whole directory is. */
@@ -60,7 +62,8 @@ const WORKERS_MAX = 8;
  */
 export class DirectoryWatches {
   readonly #watches = new Map<number, Watch>();
-  readonly #byMember = new Map<U64, Set<Watch>>();
+  /** By each of a watch's `members` and `names`. */
+  readonly #byKey = new Map<U64 | string, Set<Watch>>();
   readonly #relays = new Map<Server, WatchClient>();
   readonly #due = new Set<Watch>();
   readonly #busy = new Set<number>();
@@ -90,7 +93,7 @@ export class DirectoryWatches {
       if (this.#watches.size >= WATCHES_MAX) {
         throw new NineError("ENOSPC", `One reader may watch ${WATCHES_MAX} directories: end some watches`);
       }
-      const watch: Watch = { id, path, members: [], changes: undefined };
+      const watch: Watch = { id, path, members: [], names: [], changes: undefined };
       this.#watches.set(id, watch);
       this.#schedule(watch);
     }
@@ -113,7 +116,8 @@ export class DirectoryWatches {
       for (const watch of this.#watches.values()) this.#listAgain(watch);
     }
     if (dir === undefined || name === undefined) return;
-    for (const watch of this.#byMember.get(dir) ?? []) {
+    for (const watch of this.#byKey.get(nameKey(dir, name)) ?? []) this.#schedule(watch);
+    for (const watch of this.#byKey.get(dir) ?? []) {
       if (this.#changeCount >= CHANGES_MAX) this.#listAgain(watch);
       if (!watch.changes) continue;
       const isKnown = origin !== undefined && origin === this.#call.session || this.#readsInvalidations;
@@ -188,8 +192,13 @@ export class DirectoryWatches {
     if (changes && watch.node === node && members.join() === watch.members.join()) {
       return await this.#reportChanges(watch.id, node, changes);
     }
-    this.#attach(watch, node, members);
-    for (const { mount, inner } of backings) await mount.source.watch?.(inner, events.watcher!);
+    const names = backings.map(({ mount: { source, server }, inner }) =>
+      nameKey(source.path(server.qid(server.parent(inner)).path), server.name(inner))
+    );
+    this.#attach(watch, node, members, names);
+    for (const { mount, inner } of backings) {
+      for (const dir of [inner, mount.server.parent(inner)]) await mount.source.watch?.(dir, events.watcher!);
+    }
     await this.#list(watch.id, node);
   }
 
@@ -265,23 +274,24 @@ export class DirectoryWatches {
     );
   }
 
-  #attach(watch: Watch, node: Node, members: readonly U64[]): void {
+  #attach(watch: Watch, node: Node, members: readonly U64[], names: readonly string[]): void {
     this.namespace.server.hold?.(node);
     this.#detach(watch);
     watch.node = node;
     watch.members = members;
-    for (const member of members) this.#byMember.getOrInsert(member, new Set()).add(watch);
+    watch.names = names;
+    for (const key of [...members, ...names]) this.#byKey.getOrInsert(key, new Set()).add(watch);
   }
 
   #detach(watch: Watch): void {
-    for (const member of watch.members) {
-      const others = this.#byMember.get(member);
+    for (const key of [...watch.members, ...watch.names]) {
+      const others = this.#byKey.get(key);
       others?.delete(watch);
-      if (others?.size === 0) this.#byMember.delete(member);
+      if (others?.size === 0) this.#byKey.delete(key);
     }
     if (watch.node) this.namespace.server.drop?.(watch.node);
     watch.relay?.unwatch(watch.id);
-    watch.members = [];
+    watch.members = watch.names = [];
     watch.node = watch.relay = undefined;
   }
 
@@ -294,6 +304,10 @@ export class DirectoryWatches {
     this.#detach(watch);
     return true;
   }
+}
+
+function nameKey(dir: U64, name: string): string {
+  return `${dir}/${name}`;
 }
 
 /** What is mounted there may be hidden from the reader, and hides the changes below it. */
