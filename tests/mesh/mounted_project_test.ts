@@ -175,6 +175,15 @@ interopTest(
       await assert.rejects(Deno.stat(`${served}/target`), Deno.errors.NotFound);
     });
 
+    await t.step("a new watcher does not hear that a bound folder was removed", async () => {
+      await sh('mkdir "$1"/served/binds "$1"/build/modules', top);
+      await beta.run("bind", "/build/modules", "/n/alpha/project/binds/modules");
+      await sh('ls -l "$1"/binds', far);
+      await using watcher = new Watcher(`${far}/binds`);
+      await watcher.begin(`${served}/binds`);
+      assert.deepEqual(watcher.heard.filter((line) => line.endsWith("modules")), []);
+    });
+
     await t.step("an output that only the other node can compute names the remedy", async () => {
       await Deno.writeTextFile(`${served}/theirs.json.fn`, "from: away/made\npipe: theirs\n");
       await Deno.writeTextFile(`${served}/hidden.json.fn`, "from: /private/t.csv\npipe: csv2json\n");

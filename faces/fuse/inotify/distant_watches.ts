@@ -191,8 +191,10 @@ export class DistantWatches {
       if (!watch || watch.isLost) continue;
       if (report.kind === "entry") {
         if (watch.entries.length < NAMES_MAX) watch.entries.push(report);
-      } else if (report.kind === "listed") this.#compare(watch);
-      else if (report.kind === "ended") this.#ended(watch, report.isRefused);
+      } else if (report.kind === "listed") {
+        if (watch.sinceMs !== undefined) await this.#skipMountPoints(watch);
+        this.#compare(watch);
+      } else if (report.kind === "ended") this.#ended(watch, report.isRefused);
       else {
         const { name, found, isNew, isKnown } = report;
         if (!isKnown) this.#raise(watch, name, found, isNew);
@@ -236,6 +238,17 @@ export class DistantWatches {
     } catch (thrown) {
       return errnoOf(thrown) === Errno.ENOENT ? "missing" : undefined;
     }
+  }
+
+  /** The kernel was shown what a bind puts at a name, and the first listing has what lies below it, or nothing. That is no change. */
+  async #skipMountPoints({ dir, files, entries }: Watch): Promise<void> {
+    const listed = new Map(entries.map(({ name, found }) => [name, found]));
+    const differing = [...files].filter(([name, { file }]) => listed.get(name)?.file !== file);
+    await Promise.all(differing.map(async ([name, { file }]) => {
+      if (await this.#fileAt(dir, name) !== file) return;
+      if (listed.has(name)) files.set(name, listed.get(name)!);
+      else files.delete(name);
+    }));
   }
 
   /** Raises the events that were missed before this listing. */
