@@ -296,15 +296,15 @@
   input: "d\n31.12.2024\n15.01.2025\n"
   output: "m\n31.12.2024\n"
   message: "write date(\"d\") there"
-- name: a word among written dates gets a note
+- name: a word among written dates fails
   with: { query: "select count(*) n from input where d > '2026-01-01'" }
   input: "d\n31.12.2024\n15.01.2025\nn/a\n"
-  output: "n\n1\n"
+  fails: true
   message: "is not a date"
-- name: a word among ISO dates gets a note
+- name: a word among ISO dates fails
   with: { query: "select max(d) m from input" }
   input: "d\n2024-12-31\n2025-01-15\nsoon\n"
-  output: "m\nsoon\n"
+  fails: true
   message: "is not a date"
 - name: the advice for expressions and words works
   quiet: true
@@ -316,35 +316,35 @@
   with: { query: "select k from input where d between '2025-01-01' and '2025-01-31'" }
   input: "k;d\na;31.12.2024\nb;Mo., 6. Jan. 2025\n"
   output: "k\nb\n"
-- name: comparing the latest date gets a note
+- name: comparing the latest date fails
   with:
     query: "select k from input group by k having max(d)>'2025-01-01'"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
-  output: "k\na\n"
+  fails: true
   message: "write date(\"d\") there"
-- name: sorting the latest date by its position gets a note
+- name: sorting the latest date by its position fails
   with:
     query: "select k,max(d) m from input group by k order by 2"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
-  output: "k,m\nb,15.01.2025\na,31.12.2024\n"
+  fails: true
   message: "write date(\"d\") there"
-- name: sorting the latest date by its alias gets a note
+- name: sorting the latest date by its alias fails
   with:
     query: "select max(d) m from input group by k order by m"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
-  output: "m\n15.01.2025\n31.12.2024\n"
+  fails: true
   message: "write date(\"d\") there"
-- name: a pattern over written dates gets a note
+- name: a pattern over written dates fails
   with:
     query: "select count(*) n from input where d like '2025-01%'"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
-  output: "n\n0\n"
+  fails: true
   message: "write date(\"d\") there"
-- name: subtracting written dates gets a note
+- name: subtracting written dates fails
   with:
     query: "select round(min(d)-max(d)) n from input"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
-  output: "n\n16.0\n"
+  fails: true
   message: "julianday(\"d\")"
 - name: a use of dates that is not known to be right gets a note
   with:
@@ -352,11 +352,11 @@
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
   output: "n\n31\n15\n"
   message: "write date(\"d\") there"
-- name: a written date in the query gets a note
+- name: a written date in the query fails
   with:
     query: "select k from input where date(d)>='01.01.2025'"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
-  output: "k\na\nb\n"
+  fails: true
   message: "write it as YYYY-MM-DD"
 - name: the advice for comparisons and patterns works
   quiet: true
@@ -382,18 +382,47 @@
     query: "select d from input where d between '01.01.2025' and '31.01.2025' and d not in ('02.01.2025') order by d desc"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
   output: "d\n15.01.2025\n"
-- name: a bound that is no date gets a note
+- name: a bound that is no date fails
   with: { query: "select count(*) n from input where d >= '01.2025'" }
   input: "d\n31.12.2024\n15.01.2025\n"
-  output: "n\n2\n"
+  fails: true
   message: "in the query is not a date"
 - name: a number of eight digits in the query needs no note
   quiet: true
   with: { query: "select id from input where id = '20250115'" }
   input: "id\n20250115\n7\n"
   output: "id\n20250115\n"
-- name: a date that is too long to be read gets a note
+- name: a date that is too long to be read fails
   with: { query: "select count(*) n from input where d > '2025-01-01'" }
   input: "k;d\na;Wednesday, 25th of September 2024 at 10:15:30.123456789 GMT+01:00\n"
-  output: "n\n1\n"
+  fails: true
   message: has dates of more than 64 bytes
+- name: a date that cannot be read is not compared by its spelling
+  with: { query: "select id from input where '2030-01-01' > due" }
+  input: "id;due\n1;25 décembre 2020\n2;15 février 2099\n"
+  fails: true
+  message: is compared with a date
+- name: nor is a number
+  with: { query: "select id from input where due < date('2030-01-01')" }
+  input: "id,due\n1,20200105\n2,20990215\n"
+  fails: true
+  message: is compared with a date
+- name: nor a written date inside an expression
+  with: { query: "select id from input group by id having min(due) < date('2030-01-01')" }
+  input: "id;due\n1;25.12.2020\n2;15.02.2099\n"
+  fails: true
+  message: write date("due") there
+- name: which date() mends
+  with: { query: "select id from input group by id having min(date(due)) < date('2030-01-01')" }
+  input: "id;due\n1;25.12.2020\n2;15.02.2099\n"
+  output: "id\n1\n"
+- name: a text is not ranked among numbers
+  with: { query: "select id from input where a > 500" }
+  input: "id;a\n1;1234 TL\n2;90 TL\n"
+  fails: true
+  message: replace() and cast()
+- name: but a subquery may clean it, and keep its name
+  with: { query: "select sum(a) s from (select cast(a as real) as a from input) where a > 500" }
+  input: "id;a\n1;1234 TL\n2;90 TL\n"
+  output: "s\n1234.0\n"
+  message: is text

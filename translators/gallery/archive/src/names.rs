@@ -101,7 +101,7 @@ impl Names {
     /// For a code page of DOS, the detector is asked whether it recognises the same letters in the encoding of Windows.
     fn detect(&self) -> Page {
         let plain = legacy::detect(&self.evidence);
-        if !self.may_be_dos || plain == encoding_rs::IBM866 {
+        if !self.may_be_dos || plain == encoding_rs::IBM866 || has_kana_word(plain, &self.evidence) {
             return Page::Named(plain);
         }
         let fits = |(number, twin): &&(u16, &'static encoding_rs::Encoding)| {
@@ -120,6 +120,14 @@ impl Names {
             None => Page::Dos(850),
         }
     }
+}
+
+/// In a code page of DOS, kana look like Latin letters, of which every other is an `â`.
+fn has_kana_word(encoding: &'static encoding_rs::Encoding, bytes: &[u8]) -> bool {
+    let text = encoding.decode_without_bom_handling(bytes).0;
+    let is_kana = |letter: char| ('\u{3041}'..='\u{30fc}').contains(&letter);
+    encoding == encoding_rs::SHIFT_JIS
+        && text.chars().zip(text.chars().skip(1)).any(|(first, second)| is_kana(first) && is_kana(second))
 }
 
 fn from_dos(bytes: &[u8], number: u16) -> String {

@@ -15,7 +15,7 @@ use database::rusqlite::types::ValueRef;
 use filter::Failure;
 
 use crate::dates::{Dates, ambiguity, is_iso};
-use crate::usage::{Query, Use};
+use crate::usage::{Bound, Query, Use};
 use crate::written_date::{BYTES_MAX, Reading, is_overlong_date};
 
 /// A column that consists mostly of overlong dates shows that in its first cells.
@@ -115,7 +115,7 @@ impl<'a> Column<'a> {
             return Err(Failure::input(ambiguity(text)));
         }
         if uses.iter().any(|one| *one != Use::Matched && is_ordered(one)) {
-            self.note_unreadable_date(dates, query);
+            self.check_unreadable_date(dates, query)?;
         }
         if self.storage == Storage::Text
             || uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
@@ -126,7 +126,7 @@ impl<'a> Column<'a> {
     }
 
     /// A word sorts after every date, so it would pass for the latest. A query that names the word has dealt with it.
-    fn note_unreadable_date(&self, dates: &Dates, query: &Query) {
+    fn check_unreadable_date(&self, dates: &Dates, query: &Query) -> Result<(), Failure> {
         let texts = || self.cells().map(|cell| cell.text);
         let has_dates = self.storage == Storage::Dates
             || 2 * texts().filter(|text| is_iso(text)).count()
@@ -135,11 +135,12 @@ impl<'a> Column<'a> {
             !is_iso(text) && dates.read(text) == Reading::NoDate && query.strings().all(|own| own != *text)
         };
         if has_dates && let Some(text) = texts().find(is_stray) {
-            eprintln!(
+            let message = format!(
                 "{:?} in the column {:?} is not a date, and is sorted and compared as text: correct it, or leave it out with date(nullif(COLUMN, TEXT))",
                 format!("{text:.64}"),
                 self.name
             );
+            return refuse_or_note(message, query.takes_extreme(&self.name));
         } else if texts()
             .filter(|text| !is_missing(text))
             .take(SAMPLED_CELLS)
@@ -150,6 +151,7 @@ impl<'a> Column<'a> {
                 self.name
             );
         }
+        Ok(())
     }
 
     /// A cell's text for the result.
@@ -340,7 +342,7 @@ impl<'a> Column<'a> {
             "In the column {0:?}, '{1:.40}' is greater than any number, and counts as its first digits or as 0; nullif({0:?}, '{1:.40}') leaves it out",
             self.name, cell.text
         );
-        refuse_or_note(message, is_computed_with(cell, uses, query))
+        refuse_or_note(message, self.is_computed_with(cell, uses, query))
     }
 
     fn note_differing_files(&self, uses: &[Use]) {
@@ -385,7 +387,41 @@ impl<'a> Column<'a> {
             self.name,
             format!("{:.40}", cell.text)
         );
-        refuse_or_note(message, number(cell.text).is_none() && is_computed_with(cell, uses, query))
+        refuse_or_note(message, number(cell.text).is_none() && self.is_computed_with(cell, uses, query))
+    }
+
+    /// Whether the query would calculate with a text, or rank it among numbers. SQLite would make an answer up.
+    fn is_computed_with(&self, cell: Cell, uses: &[Use], query: &Query) -> bool {
+        (uses.contains(&Use::Arithmetic) || query.bounds(&self.name, Bound::Number))
+            && !query.redefines(&self.name)
+            && !is_named(cell, query)
+            && !query.has("typeof")
+    }
+
+    /// Fails if the query asks what lies before or after a date, and would get the answer from the spelling.
+    pub fn check_date_bounds(self, dates: &Dates, query: &Query) -> Result<Self, Failure> {
+        let name = &self.name;
+        if self.storage == Storage::Dates && query.misreads_dates(name) {
+            return Err(Failure::input(format!(
+                "Inside an expression, the dates of the column {name:?} are plain text: write date({name:?}) there, or julianday({name:?}) to count days"
+            )));
+        }
+        // The start of an ISO date, such as 2025-01, sorts in the right place.
+        let is_date = |text: &str| match dates.read(text) {
+            Reading::Date(_) if self.storage == Storage::Dates => true,
+            _ => matches!(text.as_bytes(), [b'0'..=b'9', _, _, b'0'..=b'9', b'-', ..]),
+        };
+        let is_unfit = |cell: &Cell| {
+            self.stored(*cell) != ValueRef::Null && !is_date(cell.text) && !is_named(*cell, query)
+        };
+        let unfit = query.bounds(name, Bound::Date).then(|| self.cells().find(is_unfit)).flatten();
+        if let Some(cell) = unfit {
+            return Err(Failure::input(format!(
+                "The column {name:?} is compared with a date, but has '{0:.40}': convert it, as with date({name:?}), or leave it out with nullif({name:?}, '{0:.40}')",
+                cell.text
+            )));
+        }
+        Ok(self)
     }
 }
 
@@ -394,12 +430,7 @@ fn is_named(cell: Cell, query: &Query) -> bool {
     query.strings().any(|own| own == cell.text)
 }
 
-/// Whether the query would calculate with a text, for which SQLite makes a number up.
-fn is_computed_with(cell: Cell, uses: &[Use], query: &Query) -> bool {
-    uses.contains(&Use::Arithmetic) && !is_named(cell, query) && !query.has("typeof")
-}
-
-fn refuse_or_note(message: String, refuses: bool) -> Result<(), Failure> {
+pub fn refuse_or_note(message: String, refuses: bool) -> Result<(), Failure> {
     if refuses {
         return Err(Failure::input(message));
     }

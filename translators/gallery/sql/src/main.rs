@@ -1,8 +1,8 @@
 //! Runs SQL over CSV and JSON, in a database in memory.
 
 mod column;
+mod date_checks;
 mod date_functions;
-mod date_notes;
 mod dates;
 mod inputs;
 mod result;
@@ -52,7 +52,7 @@ fn main() -> ExitCode {
             for files in &inputs {
                 columns.extend(tables::load(&connection, files, &words, &mut dates)?);
             }
-            date_notes::print(&words, &columns, &dates);
+            date_checks::check(&words, &columns, &dates)?;
             date_functions::register(&connection, &dates, &words).map_err(Failure::input)?;
             let explain = |error| explain(error, &columns);
             let mut statements = Batch::new(&connection, query);

@@ -41,7 +41,9 @@ pub fn load<'a>(
     let names = distinct(all.names.iter().map(String::as_str)).into_iter().zip(&all.names);
     let columns = names.zip(parts).map(|((name, in_file), parts)| {
         let uses = [query.uses(&name), query.uses(in_file)].concat();
-        Column::new(table, name, parts, &uses, query)?.with_dates(dates, &uses, query)
+        Column::new(table, name, parts, &uses, query)?
+            .with_dates(dates, &uses, query)?
+            .check_date_bounds(dates, query)
     });
     let columns: Vec<Column> = columns.collect::<Result<_, _>>()?;
     create(connection, table, &columns, dates).map_err(Failure::input)?;

@@ -1,6 +1,9 @@
 //! How a query uses a column, from the words around its name. In doubt, the query computes with it.
 
+mod bounds;
 mod date_uses;
+
+pub use bounds::Bound;
 
 const TEXT_FUNCTIONS: [&str; 12] = [
     "length",

@@ -93,7 +93,7 @@ impl Query {
     }
 
     /// Whether these tokens are a whole column of the final result, to which no alias or number refers.
-    fn is_only_shown(&self, first: usize, last: usize) -> bool {
+    pub(super) fn is_only_shown(&self, first: usize, last: usize) -> bool {
         let is_selected = |at: usize| self.context(at) == (0, "select");
         if !is_selected(first) || !self.starts_item(first) || (self.has("union") && self.has("order")) {
             return false;
@@ -135,7 +135,7 @@ impl Query {
     }
 
     /// The position and name of the nearest function or clause around a token.
-    fn context(&self, at: usize) -> (usize, &str) {
+    pub(super) fn context(&self, at: usize) -> (usize, &str) {
         let mut depth = 0;
         for earlier in (0..at).rev() {
             match self.at(earlier) {

@@ -1,11 +1,13 @@
-//! Warns where a query may take a written date, of the input or of its own, for text or for a number.
+//! Fails or warns where a query may take a written date, of the input or of its own, for text or for a number.
 
-use crate::column::{Column, Storage};
+use filter::Failure;
+
+use crate::column::{Column, Storage, refuse_or_note};
 use crate::dates::{Dates, is_iso, may_be_date};
 use crate::usage::Query;
 use crate::written_date::Reading;
 
-pub fn print(query: &Query, columns: &[Column], dates: &Dates) {
+pub fn check(query: &Query, columns: &[Column], dates: &Dates) -> Result<(), Failure> {
     let dated = || columns.iter().filter(|column| column.storage == Storage::Dates);
     let names: Vec<String> = dated().flat_map(|column| query.names_of(&column.name)).collect();
     for column in dated().filter(|column| !query.treats_as_dates(&column.name, &names)) {
@@ -23,7 +25,10 @@ pub fn print(query: &Query, columns: &[Column], dates: &Dates) {
             && dates.read(text) == Reading::NoDate
     };
     if let Some(text) = query.strings_compared_with(&names).into_iter().find(is_unreadable) {
-        eprintln!("{text:?} in the query is not a date, but is compared with dates: write it as YYYY-MM-DD");
+        let message = format!(
+            "{text:?} in the query is not a date, but is compared with dates: write it as YYYY-MM-DD"
+        );
+        refuse_or_note(message, query.ranks(text))?;
     }
     let is_written_date = |text: &&str| {
         let is_pattern = text.contains(['%', '*', '_']);
@@ -32,6 +37,9 @@ pub fn print(query: &Query, columns: &[Column], dates: &Dates) {
         !is_pattern && !is_number && !is_iso(text) && may_be_date(text) && dates.read(text) != Reading::NoDate
     };
     if let Some(text) = query.strings_apart_from(&names).into_iter().find(is_written_date) {
-        eprintln!("{text:?} in the query is plain text. To compare it as a date, write it as YYYY-MM-DD");
+        let message =
+            format!("{text:?} in the query is plain text. To compare it as a date, write it as YYYY-MM-DD");
+        refuse_or_note(message, query.ranks(text))?;
     }
+    Ok(())
 }

@@ -1,0 +1,88 @@
+//! Comparisons by order, such as `due < date('now')`. SQLite answers them for any text, and the answer is right only for some.
+
+use super::{ORDERINGS, Query, is_number};
+use crate::dates::is_iso;
+
+const ISO_DATES: [&str; 4] = ["date", "datetime", "current_date", "current_timestamp"];
+/// Their result is one of their arguments, as plain text.
+const CHOOSING_FUNCTIONS: [&str; 5] = ["min", "max", "coalesce", "ifnull", "nullif"];
+const BEFORE_SIDE: [&str; 10] = ["select", "where", "having", "on", "when", "and", "or", "not", "(", ","];
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Bound {
+    Number,
+    Date,
+}
+
+impl Query {
+    /// Whether the column itself is compared by order with such a bound.
+    pub fn bounds(&self, column: &str, bound: Bound) -> bool {
+        self.mentions(column).any(|at| self.bound_of(at, at) == Some(bound))
+    }
+
+    /// Whether written dates in the column would surely be taken for plain text, as in `min(COLUMN) < date('now')`.
+    pub fn misreads_dates(&self, column: &str) -> bool {
+        self.mentions(column).any(|at| {
+            let is_iso_pattern = ["like", "glob"].contains(&self.at(at + 1))
+                && matches!(self.at(at + 2).as_bytes(), [b'\'', b'0'..=b'9', _, _, b'0'..=b'9', b'-', ..]);
+            is_iso_pattern || self.is_argument(at) && self.misreads_choice(at)
+        })
+    }
+
+    /// Whether it asks for the column's least or greatest value.
+    pub fn takes_extreme(&self, column: &str) -> bool {
+        self.mentions(column).any(|at| self.is_argument(at) && ["min", "max"].contains(&self.context(at).1))
+    }
+
+    /// Whether it compares that string by order.
+    pub fn ranks(&self, string: &str) -> bool {
+        self.tokens.iter().enumerate().any(|(at, token)| {
+            token.strip_prefix('\'') == Some(string)
+                && (ORDERINGS.contains(&self.before(at)) || ORDERINGS.contains(&self.at(at + 1)))
+        })
+    }
+
+    fn misreads_choice(&self, at: usize) -> bool {
+        let (start, function) = self.context(at);
+        let end = (at..self.tokens.len()).find(|end| self.at(*end) == ")" && self.context(*end).0 == start);
+        let Some(end) = end.filter(|_| CHOOSING_FUNCTIONS.contains(&function)) else { return false };
+        let is_sorted = ["min", "max"].contains(&function)
+            && self.has("order")
+            && self.is_flat()
+            && ["select", "by"].contains(&self.context(start).1)
+            && !self.is_only_shown(start, end);
+        is_sorted || self.at(end + 1) == "-" || self.bound_of(start, end) == Some(Bound::Date)
+    }
+
+    /// Whether a subquery gives the column's name to something else, such as its cleaned values.
+    pub fn redefines(&self, column: &str) -> bool {
+        let names = [column.to_ascii_lowercase()];
+        !self.is_flat()
+            && (0..self.tokens.len())
+                .any(|at| self.is_named(at, &names) && ["as", ")", "end"].contains(&self.before(at)))
+    }
+
+    fn mentions(&self, column: &str) -> impl Iterator<Item = usize> {
+        let names = if self.redefines(column) { Vec::new() } else { self.names_of(column) };
+        (0..self.tokens.len()).filter(move |at| self.is_named(*at, &names))
+    }
+
+    /// What the tokens from `first` to `last` are compared with, if they are a whole side of a comparison by order.
+    fn bound_of(&self, first: usize, last: usize) -> Option<Bound> {
+        let after = self.at(last + 1);
+        let other = if BEFORE_SIDE.contains(&self.before(first)) && ORDERINGS.contains(&after) {
+            last + 2
+        } else if ORDERINGS.contains(&self.before(first)) && !["+", "-", "*", "/", "||"].contains(&after) {
+            let end = first.checked_sub(2)?;
+            if self.at(end) == ")" { self.context(end).0 } else { end }
+        } else {
+            return None;
+        };
+        let token = self.at(other);
+        let is_call = token.starts_with("current_") || self.at(other + 1) == "(";
+        if ISO_DATES.contains(&token) && is_call || token.strip_prefix('\'').is_some_and(is_iso) {
+            return Some(Bound::Date);
+        }
+        is_number(token).then_some(Bound::Number)
+    }
+}
