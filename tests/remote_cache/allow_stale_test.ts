@@ -371,3 +371,47 @@ Deno.test("an editor that has loaded a missed file again can save it in place", 
   await world.pass(SAVE_MS);
   await world.run(mount.open(FILE, O.WRONLY | O.TRUNC));
 });
+
+Deno.test("a missed file stays protected when it or its folder is renamed", async () => {
+  await using test = await startOutdated();
+  const { world, mount } = test;
+  const moved = "/n/far/mem/moved";
+  await world.run(mount.writeFile("/n/far/mem/edited", "Old"));
+  await world.run(mount.rename(DIR, moved));
+  await assert.rejects(world.run(mount.rename("/n/far/mem/edited", `${moved}/f`)), { code: "ESTALE" });
+  await assert.rejects(world.run(mount.remove(`${moved}/f`)), { code: "ESTALE" });
+
+  await using later = await startOutdated();
+  await later.world.pass(SAVE_MS + 200);
+  await later.world.run(later.mount.rename(FILE, `${FILE}~`));
+  await assert.rejects(later.world.run(later.mount.remove(`${FILE}~`)), { code: "ESTALE" });
+});
+
+Deno.test("a missed file is protected while the mount goes on reading, and not after a pause", async () => {
+  for (const isReading of [true, false]) {
+    await using test = await startOutdated();
+    const { world, far, mount } = test;
+    await far.writeFile("/mem/other", "");
+    for (let i = 0; i < 3; i++) {
+      await world.pass(4000);
+      if (isReading) await world.run(mount.readText("/n/far/mem/other"));
+    }
+    await world.run(mount.readText("/n/far/mem/other"));
+    const removing = world.run(mount.remove(FILE));
+    await (isReading ? assert.rejects(removing, { code: "ESTALE" }) : removing);
+  }
+});
+
+Deno.test("repeating a refused removal does not prolong the refusal, and going on in a missed folder does", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  await far.mkdir("/mem/d/sub");
+  for (const name of ["a", "b", "c"]) await far.writeFile(`/mem/d/sub/${name}`, "");
+  assert.deepEqual(await namesIn(mount), ["f"]);
+  await world.pass(100);
+  for (const name of ["a", "b", "c", "c"]) {
+    await assert.rejects(world.run(mount.remove(`${DIR}/sub/${name}`)), { code: "ESTALE" });
+    await world.pass(600);
+  }
+  await world.run(mount.remove(`${DIR}/sub/c`));
+});

@@ -87,6 +87,10 @@ export function withStaleAnswers(
     if (above) unseen.refuse([...above, name], how);
   }
 
+  function noteWork(call: RequestContext): void {
+    if (!unseen.isEmpty && allowsStale(call)) unseen.noteWork();
+  }
+
   function destroying<T>(
     dentry: Dentry,
     how: Destruction,
@@ -192,6 +196,7 @@ export function withStaleAnswers(
       });
     },
     open(dentry, flags, call) {
+      noteWork(call);
       if (flags & O.TRUNC) {
         opens.noteChange(dentry);
         return destroying(dentry, "truncate", call, () => server.open!(dentry, flags, call));
@@ -208,10 +213,12 @@ export function withStaleAnswers(
         (handle) => behindAhead(dentry, call, (ahead, path) => ahead.openedFolder(path), () => handle),
       );
     },
-    read: (dentry, handle, offset, into, call) =>
-      handle instanceof EarlyOpen
+    read(dentry, handle, offset, into, call) {
+      noteWork(call);
+      return handle instanceof EarlyOpen
         ? readEarly(handle, offset, into.length, call)
-        : server.read!(dentry, handle, offset, into, call),
+        : server.read!(dentry, handle, offset, into, call);
+    },
     list(dir, handle, cookie, max, withAttr, call) {
       if (!(handle instanceof EarlyOpen)) {
         return then(
@@ -291,8 +298,10 @@ export function withStaleAnswers(
         if (!noReplace) refuseUnseen(dir, name, "replace", call);
         return server.rename!(dentry, dir, name, noReplace, call);
       });
+      const [from, to] = unseen.isEmpty ? [] : [oldDir?.path(), dir.path()];
+      const isMissed = from && to && unseen.move([...from, oldName], [...to, name]);
       noteSeen(oldDir, oldName, "made", call);
-      noteSeen(dir, name, "made", call);
+      if (!isMissed) noteSeen(dir, name, "made", call);
     },
   };
 }

@@ -6,6 +6,8 @@ import { KEPT_MS } from "./stale_sessions.ts";
 const PATHS_MAX = 4096;
 /** A program that saves within this time of its read may have got an old modification time too, so its own check fails. */
 export const SAVE_MS = 3000;
+/** After a pause of this length, no command is still at work on what it has read. */
+const PAUSE_MS = 10_000;
 
 /** `replace` is a rename onto the path, `move` one away from it, and `write` an open that neither reads nor appends. */
 export type Destruction = "remove" | "replace" | "truncate" | "write" | "move";
@@ -15,16 +17,19 @@ interface Missed {
   /** The mount has read an older text of this file. Otherwise it has only missed a name. */
   readonly isOutdated: boolean;
   refusedMs?: number;
+  /** The change and the file that were refused last. */
+  attempt?: string;
   isRead?: true;
 }
 
 /**
  * The paths whose newest contents a mount with `--allow-stale` has missed, because it was given kept answers just after a change.
  * `mv` to another disk, `gzip` and `sed -i` destroy a file once they have read it, so removing, replacing or emptying such a path fails.
- * The refusal ends a second after the last attempt, so that a user can repeat the command.
+ * The refusal ends a second after such a command, so that a user can repeat it, or when the mount pauses.
  */
 export class UnseenChanges {
   readonly #paths = new Map<string, Missed>();
+  #workedMs: number | undefined;
 
   constructor(readonly clock: Clock) {}
 
@@ -32,7 +37,14 @@ export class UnseenChanges {
     return this.#paths.size === 0;
   }
 
+  /** `mv` removes a tree only when it has copied all of it, so what was missed counts for as long as the mount is at work. */
+  noteWork(): void {
+    if (!isRecent(this.clock, this.#workedMs, PAUSE_MS)) this.#paths.clear();
+    this.#workedMs = this.clock.nowMs();
+  }
+
   note(names: readonly string[], isOutdated: boolean): void {
+    this.noteWork();
     evictOldest(this.#paths.set(names.join("/"), { notedMs: this.clock.nowMs(), isOutdated }), PATHS_MAX);
   }
 
@@ -49,10 +61,26 @@ export class UnseenChanges {
     for (const path of pathsTo(names)) this.#paths.delete(path);
   }
 
+  /** What was missed goes along with a rename. Returns whether `to` itself is missed. */
+  move(from: readonly string[], to: readonly string[]): boolean {
+    const [before, after] = [from.join("/"), to.join("/")];
+    const own = this.#paths.get(before);
+    // An editor that has loaded the new text must be able to remove its backup.
+    const isOutdated = own !== undefined && own.isOutdated && !own.isRead;
+    for (const [path, missed] of [...this.#paths]) {
+      if (path === before ? !isOutdated : !path.startsWith(`${before}/`)) continue;
+      this.#paths.delete(path);
+      this.#paths.set(after + path.slice(before.length), missed);
+    }
+    return isOutdated;
+  }
+
   /** Throws ESTALE if the mount has missed this file, or a directory above it. */
   refuse(names: readonly string[], change: Destruction): void {
     const { clock } = this;
+    const attempt = `${change} ${names.join("/")}`;
     let refused: string | undefined;
+    this.noteWork();
     for (const path of pathsTo(names)) {
       const missed = this.#paths.get(path);
       if (!missed || !this.#forbids(missed, change)) continue;
@@ -63,7 +91,9 @@ export class UnseenChanges {
         this.#paths.delete(path);
         continue;
       }
-      missed.refusedMs = clock.nowMs();
+      // A command that goes on to another file or another way is still running. The same attempt again is a retry.
+      if (missed.attempt !== attempt) missed.refusedMs = clock.nowMs();
+      missed.attempt = attempt;
       refused = path;
     }
     if (refused === undefined) return;
