@@ -139,6 +139,16 @@ interopTest(
       assert.equal(await Deno.readTextFile(`${served}/rebuilt/dist/app`), "new");
     });
 
+    await t.step("the last event for a file that a rebuilt folder has again is no removal", async () => {
+      await sh('mkdir -p "$1"/again/dist && touch "$1"/again/dist/app', served);
+      await using watcher = new Watcher(`${far}/again/dist`);
+      await watcher.begin(`${served}/again/dist`);
+      await sh('cd "$1"/again && mkdir new && touch new/app && mv dist ../../old && mv new dist', served);
+      await watcher.hears("gone .");
+      const last = (name: string) => watcher.heard.findLast((line) => line.endsWith(name));
+      assert.deepEqual([last("app"), last("first")], ["create app", "remove first"]);
+    });
+
     await t.step("a watched folder that is moved is not reported as removed", async () => {
       await sh('mkdir -p "$1"/moved/dist && touch "$1"/moved/dist/app', served);
       await using watcher = new Watcher(`${far}/moved/dist`);

@@ -213,7 +213,7 @@ export class DistantWatches {
     this.#client.unwatch(dir.id);
     this.#ended(watch, true);
     if (!await this.fs.moves.find(dir, UNINTERRUPTED) && await this.#hasLostPath(dir)) {
-      return this.replay.removed(dir, watch.files);
+      return this.replay.removed(dir, watch.path.slice(this.fs.rootPath.length), watch.files);
     }
     watch.isLost = false;
     if (!this.#isLooking) this.#lookIn(LOOK_MS);

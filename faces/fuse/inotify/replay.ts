@@ -46,6 +46,8 @@ interface Changed {
   readonly reported?: { readonly known: WatchedFile | undefined; readonly found: WatchedFile | undefined };
   /** Stands for the removal of `dir` itself, which had these files. */
   readonly lastFiles?: ReadonlyMap<string, WatchedFile>;
+  /** With `lastFiles`: the path that `dir` had in the mount. */
+  readonly lastPath?: string;
 }
 
 type Call = Pick<Order, "does" | "isDirectory"> & {
@@ -128,10 +130,10 @@ export class Replay {
     if (!this.#isRunning) this.#run();
   }
 
-  /** The directory was removed on the server, with these files. */
-  removed(dir: Inode, lastFiles: ReadonlyMap<string, WatchedFile>): void {
+  /** The directory at that path of the mount was removed on the server, with these files. */
+  removed(dir: Inode, lastPath: string, lastFiles: ReadonlyMap<string, WatchedFile>): void {
     const name = `${dir.id}`;
-    this.#queue.set(name, { dir, name, before: dir, isOfName: true, isNew: false, lastFiles });
+    this.#queue.set(name, { dir, name, before: dir, isOfName: true, isNew: false, lastFiles, lastPath });
     if (!this.#isRunning) this.#run();
   }
 
@@ -211,12 +213,26 @@ export class Replay {
 
   /** By way of `LIMBO`, since a new directory may have the name, and the watchers of its parent have had their event. */
   async #replayRemoval(change: Changed, process: ReplayerProcess): Promise<void> {
-    const { dir, lastFiles } = change;
+    const { dir, lastFiles, lastPath } = change;
     const { inodes } = this.fs;
-    for (const [name, known] of new Map([...this.#unreached.get(dir) ?? [], ...lastFiles!])) {
+    const files = new Map([...this.#unreached.get(dir) ?? [], ...lastFiles!]);
+    for (const [name, known] of files) {
       const reported = { known, found: undefined };
       const before = dir.children?.get(name);
       await this.#replay({ dir, name, before, isOfName: true, isNew: false, reported }, process, true);
+    }
+    // Watchers go by paths, and may have heard of the new directory's files already. A removal must not be the last word on those.
+    for (const [name, { isDirectory }] of await this.#filesAt(lastPath!, [...files.keys()])) {
+      const made = {
+        dir,
+        name,
+        before: undefined,
+        isOfName: true,
+        isNew: true,
+        isDirectory,
+        isInLimbo: true,
+      };
+      await this.#call({ ...made, does: "create" }, `/${process.xattr}/${dir.id}`, process);
     }
     // The kernel treats the inode as dead from now on, so no lookup may give it again.
     for (const { dir: above, name } of dir.dentries) inodes.unlink(above, name);
@@ -226,6 +242,28 @@ export class Replay {
       `/${process.xattr}`,
       process,
     );
+  }
+
+  /** Those of the names that exist in the directory that has this path now. */
+  async #filesAt(path: string, names: readonly string[]): Promise<Map<string, WatchedFile>> {
+    const { server, inodes } = this.fs;
+    const files = new Map<string, WatchedFile>();
+    let dir = inodes.root.node;
+    try {
+      for (const name of path.split("/").filter(Boolean)) dir = await server.walk(dir, name, UNINTERRUPTED);
+    } catch {
+      return files;
+    }
+    server.hold(dir);
+    for (let at = 0; at < names.length; at += LOOKED_AHEAD) {
+      await Promise.allSettled(
+        names.slice(at, at + LOOKED_AHEAD).map(async (name) => {
+          files.set(name, fileOf(server.qid(await server.walk(dir, name, UNINTERRUPTED))));
+        }),
+      );
+    }
+    server.drop(dir);
+    return files;
   }
 
   /** Has the replayer make the call in the folder at that path of the mount. */
@@ -345,6 +383,7 @@ export class Replay {
     const mayRemove = known === undefined || known === current.before || current.isReplaced;
     const isFaked = dir === current.dir && name === current.name &&
       (current.does === "create" ? !current.isMade : current.does === "remove" && mayRemove);
+    if (current.isInLimbo && current.isMade) throw new NineError("ENOENT", "The directory was removed");
     if (!isFaked) return this.fs.lookup(dir, name, request);
     current.isFaked = true;
     if (current.does === "remove") return this.#removedFile() ?? this.#phantom();
