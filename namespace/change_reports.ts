@@ -45,20 +45,21 @@ export class ChangeReports {
     const change = { event, path: tree.path(node, name), user: call.user.name };
     const dir = name === undefined ? tree.holder(node) : node;
     if (event === "setattr") sight.forget();
-    events.tell(change, (user) => sight.lists(dir, user) ? change : undefined);
+    events.tell(change, (user) => sight.shows(dir, name ?? tree.name(node), user) ? change : undefined);
   }
 
-  /** A user who sees only one of the two directories gets a create or a remove. */
+  /** A user who sees only one of the two names gets a create or a remove. */
   tellRename(from: { dir: Node; path: string }, dir: Node, name: string, call: RequestContext): void {
     const { tree, sight, events } = this;
     const { user } = call;
-    this.invalidate(from.dir, from.path.slice(from.path.lastIndexOf("/") + 1), call, { isMoved: true });
+    const oldName = from.path.slice(from.path.lastIndexOf("/") + 1);
+    this.invalidate(from.dir, oldName, call, { isMoved: true });
     this.invalidate(dir, name, call, { isNew: true });
     const path = tree.path(dir, name);
     const change: ChangeEvent = { event: "rename", path, user: user.name, from: from.path };
     sight.forget();
     events.tell(change, (reader) => {
-      const sees = { from: sight.lists(from.dir, reader), to: sight.lists(dir, reader) };
+      const sees = { from: sight.shows(from.dir, oldName, reader), to: sight.shows(dir, name, reader) };
       if (sees.from && sees.to) return change;
       if (sees.to) return { event: "create", path, user: user.name };
       return sees.from ? { event: "remove", path: from.path, user: user.name } : undefined;

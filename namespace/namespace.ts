@@ -338,6 +338,11 @@ export class Namespace {
     return this.#tree.backings(dir).filter(({ mount, inner }) => this.#sight.lists(mount.node(inner), user));
   }
 
+  /** Whether a written rule keeps the changes of that name from the user. */
+  hidesChanges(dir: Node, name: string, { user }: RequestContext): boolean {
+    return this.#sight.isDenied(dir, name, user);
+  }
+
   /** The directory that has a file's name. In a union, that is one of the members. */
   holder(node: Node): Node {
     return this.#tree.holder(node);
@@ -410,14 +415,14 @@ export class Namespace {
         change.event === "create" || change.event === "rename" ? { isNew: true } : {},
       );
       if (from !== undefined) this.#invalidate(before, from, { isMoved: true });
-      const sees = (dir: Node | undefined, reader: User) =>
-        dir !== undefined && this.#sight.lists(dir, reader);
+      const sees = (dir: Node | undefined, at: string, reader: User) =>
+        dir !== undefined && this.#sight.shows(dir, at.slice(at.lastIndexOf("/") + 1), reader);
       this.events.tell(change, (reader) => {
-        if (from === undefined || sees(before, reader)) {
-          if (sees(to, reader)) return change;
+        if (from === undefined || sees(before, from, reader)) {
+          if (sees(to, path, reader)) return change;
           return from === undefined ? undefined : { event: "remove", path: from, user };
         }
-        return sees(to, reader) ? { event: "create", path, user } : undefined;
+        return sees(to, path, reader) ? { event: "create", path, user } : undefined;
       });
     }
   }

@@ -62,6 +62,21 @@ export class Sight {
     return answers.getOrInsertComputed(user, () => this.#decide(dir, user));
   }
 
+  /** Whether `user` may hear of changes to that name in the directory. */
+  shows(dir: Node, name: string, user: User): boolean {
+    return this.lists(dir, user) && !this.isDenied(dir, name, user);
+  }
+
+  /** Whether a written rule forbids reading that name. It is not audited, since the user has not asked for the file. */
+  isDenied(dir: Node, name: string, user: User): boolean {
+    try {
+      this.#guard.checkRules(dir, "read", { user, signal: NEVER }, name);
+      return false;
+    } catch {
+      return true;
+    }
+  }
+
   #decide(dir: Node, user: User): boolean {
     const call: RequestContext = { user, signal: NEVER };
     try {

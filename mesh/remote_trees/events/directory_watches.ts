@@ -206,7 +206,7 @@ export class DirectoryWatches {
     const { server } = this.namespace;
     const slice = new Slice();
     for (const [name, how] of changes) {
-      if (isMountPoint(dir, name)) continue;
+      if (isMountPoint(dir, name) || this.namespace.hidesChanges(dir, name, this.#call)) continue;
       let found: WatchedFile | undefined;
       try {
         const node = await server.walk(dir, name, this.#call);
@@ -246,7 +246,7 @@ export class DirectoryWatches {
   /** The listing of a union also has the names of members that are not exported. */
   async #shows(dir: Node, name: string): Promise<boolean> {
     const { namespace } = this;
-    if (isMountPoint(dir, name)) return false;
+    if (isMountPoint(dir, name) || namespace.hidesChanges(dir, name, this.#call)) return false;
     if (!namespace.isUnion(dir)) return true;
     try {
       namespace.check(await namespace.server.walk(dir, name, this.#call), "walk", this.#call);

@@ -40,12 +40,18 @@ Deno.test("/log/watch tells another node of its exports, and of no other name", 
   const hears = (...lines: string[]) =>
     until(lines.join(), () => lines.every((line) => heard.includes(line)));
 
+  await owner.writeFile(
+    "/policies/deny.yaml",
+    "rules: [{deny: all, who: everyone, path: /disk/open/secret.env}]",
+  );
+  await owner.writeFile("/disk/open/secret.env", "");
   ["/disk/open", "/disk/open/sub", "/disk", "/disk/closed", "/disk/absent", "/log"].forEach((path, id) =>
     client.watch(id, path)
   );
   await hears("0 entry old", "0 listed", "1 listed", "2 ended", "3 ended", "4 ended", "5 ended");
 
   await Deno.writeTextFile(`${top}/disk/closed/secret`, "");
+  await Deno.writeTextFile(`${top}/disk/open/secret.env`, "denied by a rule");
   await Deno.writeTextFile(`${top}/disk/open/sub/program`, "");
   await owner.writeFile("/disk/open/client", "");
   await hears("1 change program", "0 change client");
