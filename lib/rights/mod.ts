@@ -20,3 +20,4 @@ export {
   modeWithoutAcl,
   withoutPrivileges,
 } from "./file_rights.ts";
+export { isSystemXattr, permissionsOf } from "./access_list.ts";

@@ -21,7 +21,7 @@ import { newNode } from "../../state/store/mod.ts";
 import type { Logged } from "../../state/operation/mod.ts";
 import { checkRootAname } from "../../lib/aname.ts";
 import { withoutSetid } from "../../lib/without_setid.ts";
-import { isSystemXattr, permissionsOf } from "./access_list.ts";
+import { isSystemXattr, permissionsOf } from "../../lib/rights/mod.ts";
 import { fetchAround, readAfterFetch, readyToWrite } from "./absent_contents.ts";
 import { attrOf, Inode } from "./tree/inode.ts";
 import { list } from "./tree/listing.ts";

@@ -14,6 +14,7 @@ import {
 import { type Action, isLog, isOnTheWay } from "../../../policies/mod.ts";
 import { AsOwner } from "./as_owner.ts";
 import { WayListing } from "./way_listing.ts";
+import { permissionsOf } from "../../../lib/rights/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 
 type Server = FileServer<object, unknown>;
@@ -116,6 +117,27 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
     return isOnTheWay(user.exports!, dir) ? new WayListing(dir) : undefined;
   }
 
+  /**
+   * `cp -a` sets a folder's mode as an access list, which keeps an inherited setgid, and then removes the default list. After a
+   * refusal it would call chmod(2), which clears that bit. Other nodes see no lists, so there is none to remove.
+   */
+  async function setFolderList(
+    dir: object,
+    name: string,
+    list: Uint8Array | null,
+    call: RequestContext,
+  ): Promise<void> {
+    if (!list) throw new NineError("ENODATA", `${call.user.name} sees no access lists`);
+    const permissions = permissionsOf(name, list);
+    const { mode } = await tree.getattr(dir, undefined, call);
+    await tree.setattr?.(
+      dir,
+      asOwner.change({ mode: mode & 0o7000 | permissions }, true, call),
+      undefined,
+      call,
+    );
+  }
+
   const inner = (handle: unknown) => handle instanceof WayListing ? undefined : handle;
 
   return {
@@ -193,6 +215,8 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
       return then(tree.listxattr!(node, call), (names) => asOwner.attributes(names));
     },
     setxattr(node, name, value, flags, call) {
+      const isOfFolder = call.user.exports && tree.qid(node).type & Qt.DIR;
+      if (isOfFolder && name.startsWith("system.posix_acl_")) return setFolderList(node, name, value, call);
       // cp -p and sed -i set a mode as an access list, and are content with chmod only after EOPNOTSUPP.
       const refusal = name.startsWith("system.posix_acl_") ? "EOPNOTSUPP" : "EPERM";
       if (call.user.exports) asOwner.checkAttribute(name, refusal, call);

@@ -220,6 +220,33 @@ Deno.test("another node gets no events from a served folder that the node's proc
   assert.deepEqual(lines.map((line) => JSON.parse(line).path), ["/disk/shown"]);
 });
 
+Deno.test("another node gets no events for a file that a rule forbids it to read", async () => {
+  await using both = await node({});
+  const { owner, beta } = both;
+  await owner.writeFile("/policies/deny.yaml", "rules: [{deny: read, who: everyone, path: /data/.env}]");
+  await using events = await beta.open("/log/events");
+  await owner.writeFile("/data/.env", "1");
+  await owner.remove("/data/.env");
+  await owner.rename("/data/private", "/data/.env");
+  const lines = new TextDecoder().decode(await events.readBytes(0, 4096)).trim().split("\n");
+  assert.deepEqual(lines.map((line) => JSON.parse(line)).map(({ event, path }) => `${event} ${path}`), [
+    "remove /data/private",
+  ]);
+});
+
+Deno.test("a folder stays setgid when another node's cp -a sets its mode by an access list", async () => {
+  await using both = await node({ write: true });
+  const { owner, beta } = both;
+  await owner.setattr("/data/pub", { mode: 0o2700 });
+  await using folder = await beta.walk("/data/pub");
+  const list = Uint8Array.fromHex("02000000" + "01000700ffffffff" + "04000500ffffffff" + "20000500ffffffff");
+  await folder.setxattr("system.posix_acl_access", list);
+  assert.equal((await owner.stat("/data/pub")).mode, S.IFDIR | 0o2755);
+  await assert.rejects(folder.setxattr("system.posix_acl_default", list), errno("EOPNOTSUPP"));
+  both.allow({});
+  await assert.rejects(folder.setxattr("system.posix_acl_access", list), errno("EACCES"));
+});
+
 Deno.test("an export that cannot be looked up fails the listing, and does not look deleted", async () => {
   const { owner, principals } = loadUsers({ users: {}, groups: {} });
   const broken: FileServer<object> = {

@@ -13,7 +13,7 @@ export function isSystemXattr(name: string): boolean {
 
 /**
  * The permission bits that are equivalent to an ACL. Throws EOPNOTSUPP for anything but an ACL of owner,
- * group and others, because a volume would not enforce more. Programs like cp then set the mode instead.
+ * group and others, for callers that would not enforce more. Programs like cp then set the mode instead.
  */
 export function permissionsOf(name: string, list: Uint8Array): number {
   const view = new DataView(list.buffer, list.byteOffset, list.byteLength);
@@ -24,7 +24,7 @@ export function permissionsOf(name: string, list: Uint8Array): number {
       "EOPNOTSUPP",
       `Attribute ${
         JSON.stringify(name)
-      } of ${list.byteLength} bytes: the only system. attributes in a volume are access lists of ` +
+      } of ${list.byteLength} bytes: the only system. attributes here are access lists of ` +
         "owner, group and others alone, set the mode instead",
     );
   }
