@@ -63,7 +63,8 @@ export class UnseenChanges {
 
   /** What was missed goes along with a rename. Returns whether `to` itself is missed. */
   move(from: readonly string[], to: readonly string[]): boolean {
-    const [before, after] = [from.join("/"), to.join("/")];
+    const before = from.join("/");
+    const after = to.join("/");
     const own = this.#paths.get(before);
     // An editor that has loaded the new text must be able to remove its backup.
     const isOutdated = own !== undefined && own.isOutdated && !own.isRead;
