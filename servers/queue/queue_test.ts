@@ -160,7 +160,11 @@ Deno.test("queue: readText returns what it has taken, whichever request its time
       for (const job of "abc") await it.send(`${job}\n`);
       const timeout = new AbortController();
       let left = requests;
-      worker.client.observer = { sent: () => --left === 0 && timeout.abort(), answered() {} };
+      worker.client.observer = {
+        conditionsOf: () => undefined,
+        sent: () => --left === 0 && timeout.abort(),
+        answered() {},
+      };
       const taken = await worker.readText(`/q/${name}`, undefined, timeout.signal).catch(() => "");
       assert.equal(taken + await worker.readText("/q/drain"), "a\nb\nc\n", `${name}, request ${requests}`);
     }
