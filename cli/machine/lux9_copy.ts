@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { elfArchitecture } from "../../lib/elf.ts";
 import { exists, NineError } from "../../os/mod.ts";
 import { launchCommand } from "../../node/releases/versions/launch_command.ts";
-import { ownInstallation, packedFiles, runsBundled } from "../../node/releases/program/mod.ts";
+import { ownInstallation, packedFiles, runsFromDist } from "../../node/releases/program/mod.ts";
 import { bundleModules } from "./bundler/mod.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";
@@ -33,7 +33,7 @@ export async function copyOwnLux9(folder: string, arch: Architecture, downloads:
     Deno.copyFileSync(source, join(folder, path));
   }
   // Otherwise the copy has this program's modules, which the launcher has found fresh.
-  if (!runsBundled()) await bundleModules(folder);
+  if (!runsFromDist()) await bundleModules(folder);
   await writeNotices(folder);
 }
 

@@ -38,6 +38,8 @@ const loadMount = (): Promise<typeof import("../mount/with_node.ts")> =>
   import(import.meta.resolve("../mount/with_node.ts"));
 const loadPlacements = (): Promise<typeof import("../sharing/placements/mod.ts")> =>
   import(import.meta.resolve("../sharing/placements/mod.ts"));
+const loadBundling = (): Promise<typeof import("./background_bundling.ts")> =>
+  import(import.meta.resolve("./background_bundling.ts"));
 
 /** Runs a node until SIGINT or SIGTERM, or until another version takes its place. */
 export async function up(options: UpOptions): Promise<void> {
@@ -83,12 +85,16 @@ export async function up(options: UpOptions): Promise<void> {
     onRested: returnMemory,
     restMs,
   });
+  // The launcher sets this where bundled modules are missing, and can be built.
+  const modules = Deno.env.get("LUX9_BUNDLE_INTO");
+  const bundling = modules ? new (await loadBundling()).BackgroundBundling(modules) : undefined;
   let stopping: Promise<void> | undefined;
   let placing: Promise<void> | undefined;
   let hasSuccessor = false;
   const stop = async () => {
     if (kept) (await loadKept()).noteOrderlyEnd(home);
     if (!hasSuccessor) progress.begin("stopping");
+    await bundling?.stop();
     // A mount with a daemon of its own waits for the successor.
     if (!hasSuccessor || inProcess) await mount?.unmount();
     await placing;

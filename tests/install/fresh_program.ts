@@ -58,6 +58,7 @@ export async function freshProgram(folder: string, tool: Tool): Promise<FreshPro
     ...Object.fromEntries(Object.entries(Deno.env.toObject()).filter(([name]) => NETWORK.test(name))),
     PATH: join(folder, "bin"),
     HOME: join(folder, "home"),
+    LUX9_BUNDLE: "0",
   };
   for (const made of [root, env.PATH, env.HOME]) await Deno.mkdir(made, { recursive: true });
   const copy = 'tar -c --exclude="./.*" --exclude=./tests . | tar -x --no-same-owner -C "$0"';

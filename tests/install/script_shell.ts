@@ -20,7 +20,7 @@ export function scriptShell(name: string, folder: string, ...more: string[]): Sc
       ...more,
     ],
     clearEnv: true,
-    env: { LC_ALL: "C.UTF-8", ...runnerMarks() },
+    env: { LC_ALL: "C.UTF-8", LUX9_BUNDLE: "0", ...runnerMarks() },
     stdin: "piped",
     stdout: "piped",
   }).spawn();

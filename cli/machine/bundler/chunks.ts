@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { basename } from "node:path";
 import type { Metafile, OutputFile } from "esbuild";
 import { sha256 } from "../../../node/releases/manifest/mod.ts";
+import { TO_ROOT } from "./layout.ts";
 import { linesOnly } from "./source_map.ts";
 
 /** esbuild's `[hash]` has so many characters. */
@@ -12,14 +13,18 @@ const LAZY_IMPORT = /\bimport(?=\("\.\/\w+\.js"\))/g;
 /** At its start Deno would read every module that an `import("…")` spells out. */
 const LAZY_LOADER = "function __lazy(name){return import(import.meta.resolve(name))}\n";
 
-/** The contents of one isolate's modules and source maps, by file name. */
-export function finishChunks(outputs: readonly OutputFile[], metafile: Metafile): Map<string, string> {
+/** The contents of one isolate's modules and source maps, by file name. `root` is the URL of the program's folder. */
+export function finishChunks(
+  outputs: readonly OutputFile[],
+  metafile: Metafile,
+  root: string,
+): Map<string, string> {
   const names = stableNames(metafile);
   const files = new Map<string, string>();
   for (const { path, text } of outputs) {
     const name = names.get(basename(path, ".map"))!;
     if (path.endsWith(".map")) {
-      files.set(`${name}.map`, linesOnly(text));
+      files.set(`${name}.map`, linesOnly(text).replaceAll(`"${TO_ROOT}/`, () => `"${root}/`));
       continue;
     }
     const code = text.replace(CHUNK_IMPORT, (_, chunk) => `"./${names.get(chunk) ?? chunk}"`);

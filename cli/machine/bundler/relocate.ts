@@ -4,11 +4,11 @@
  */
 import { dirname, join } from "node:path";
 import { NineError } from "../../../os/mod.ts";
-import { outputFolder, TO_ROOT } from "./layout.ts";
+import { CONFINED_PROGRAMS, outputFolder, TO_ROOT } from "./layout.ts";
 
 export interface Relocated {
   readonly text: string;
-  /** The source files that the module starts as Workers. */
+  /** The source files that the module starts as Workers or as confined processes. */
   readonly workers: readonly string[];
 }
 
@@ -17,6 +17,8 @@ const WORKER_LOADER = "os/nested_worker.ts";
 /** The word `import` wherever the patterns below could match it. */
 const KEYWORD = /\bimport(?=\.meta\b|\((?!\s*"[^"]*"\s*[,)]))/g;
 const HIDDEN_KEYWORD = "\0hidden\0";
+/** Stands for the URL of another isolate's first module, until `import.meta` has been rewritten. */
+const ISOLATE_MARK = /"\.\0([^"]+)"/g;
 const LAZY_IMPORT = /\bimport\(\s*import\.meta\.resolve\(\s*("\.[^"]+"),?\s*\),?\s*\)/g;
 const COMPUTED_IMPORT = /\bimport\(\s*import\.meta\.resolve\(\s*([\w.]+|`[^`]+`),?\s*\),?\s*\)/g;
 const MODULE_NAME = /(?<!from )"\.\.?\/[^"]+\.ts"/g;
@@ -31,12 +33,17 @@ const META = /\bimport\.meta\b(?!\.resolve\(\s*"[^.])(\.url|\.main|\.resolve(?=\
 
 /**
  * `path` is the module's place in the program's folder, and `isEntry` says whether its isolate starts with it. Throws for
- * an expression that would go wrong in a bundle.
+ * an expression that would go wrong in a bundle. `root` is the URL of the program's folder, as a bundled module would name it.
  */
-export async function relocate(path: string, source: string, isEntry: boolean): Promise<Relocated> {
+export async function relocate(
+  path: string,
+  source: string,
+  isEntry: boolean,
+  root = TO_ROOT,
+): Promise<Relocated> {
   let text = await hideMentions(source);
   const workers: string[] = [];
-  const ownUrl = `new URL("${TO_ROOT}/${path}", import.meta.url).href`;
+  const ownUrl = `new URL("${root}/${path}", import.meta.url).href`;
 
   /** Replaces each match, and keeps its line breaks. */
   function replace(pattern: RegExp, replacement: (match: RegExpExecArray) => string): void {
@@ -67,9 +74,10 @@ export async function relocate(path: string, source: string, isEntry: boolean): 
   // Any other module that is named by its URL is the program of a process, and runs from source.
   replace(MODULE_URL, (match) => {
     const target = join(dirname(path), match[1] ?? match[2]);
-    if (!target.endsWith("worker.ts") && !WORKER_START.test(text.slice(0, match.index))) return match[0];
+    const isWorker = target.endsWith("worker.ts") || WORKER_START.test(text.slice(0, match.index));
+    if (!isWorker && !CONFINED_PROGRAMS.includes(target)) return match[0];
     workers.push(target);
-    return `"${dirname(path).replace(/[^/]+/g, "..")}/${outputFolder(target)}/main.js"`;
+    return `".\0${outputFolder(target)}"`;
   });
 
   // Assets stay beside the source, so the module keeps the URL of its source file.
@@ -85,6 +93,7 @@ export async function relocate(path: string, source: string, isEntry: boolean): 
         return refuse(match, "use import.meta.url, import.meta.main, or import.meta.resolve with a literal");
     }
   });
+  replace(ISOLATE_MARK, ([, folder]) => `new URL("../${folder}/main.js", import.meta.url).href`);
   return { text: text.replaceAll(HIDDEN_KEYWORD, "import"), workers };
 }
 

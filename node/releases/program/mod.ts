@@ -3,6 +3,13 @@
  *
  * @module
  */
-export { DIST, editedSources, isInDist, runsBundled, SOURCE_HASHES } from "./bundled_modules.ts";
-export { ownInstallation, PACKAGE_FOLDER, packedBy, packedFiles } from "./packed_files.ts";
+export {
+  DIST,
+  editedSources,
+  isInDist,
+  runsBundled,
+  runsFromDist,
+  SOURCE_HASHES,
+} from "./bundled_modules.ts";
+export { ownInstallation, PACKAGE_FOLDER, packedBy, packedFiles, pathsBelow } from "./packed_files.ts";
 export { isProgramFile, ProgramFiles, programOf } from "./program_files.ts";

@@ -1,5 +1,5 @@
 /** Starts one of the engine's programs where it can do no harm. */
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Duplex } from "../../../9p/mod.ts";
 import { DescriptorStream } from "../../../lib/io/descriptor_stream.ts";
@@ -73,7 +73,7 @@ export async function startProcess(options: ProcessOptions): Promise<EngineProce
     command: [deno, ...args],
     env,
     descriptors: { 0: theirs, 1: theirs, 2: theirErrors },
-    code: [...CODE, cache, ...options.read],
+    code: [...CODE, ...isBundled(program) ? [dirname(program)] : [], cache, ...options.read],
     cacheFolder: options.write,
     home: join(folder, ".."),
     landlockAbiMax,
@@ -94,6 +94,11 @@ export async function startProcess(options: ProcessOptions): Promise<EngineProce
   };
 }
 
+/** A bundled program is the file main.js, in a folder that has only its modules. */
+function isBundled(program: string): boolean {
+  return program.endsWith(".js");
+}
+
 const warming = new Map<string, Promise<void>>();
 
 /**
@@ -101,7 +106,7 @@ const warming = new Map<string, Promise<void>>();
  * cache: otherwise it could leave code there for the next one.
  */
 function warmUp(program: string, env: { DENO_DIR: string }): Promise<void> {
-  const stamp = join(env.DENO_DIR, `${program.split("/").at(-1)}.warm`);
+  const stamp = join(env.DENO_DIR, `${basename(isBundled(program) ? dirname(program) : program)}.warm`);
   const changedMs = (path: string) => statIfThere(path)?.ctime?.getTime() ?? 0;
   if (changedMs(stamp) > Math.max(changedMs(program), changedMs(denoPath()))) return Promise.resolve();
   return warming.getOrInsertComputed(stamp, async () => {
