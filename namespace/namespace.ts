@@ -332,6 +332,11 @@ export class Namespace {
     return this.#tree.backings(node).length > 1;
   }
 
+  /** Whether it is a union, or has a mount point among its names. Its attributes then miss changes of its names. */
+  hasMounts(node: Node): boolean {
+    return this.isUnion(node) || Boolean(node.point?.children.size);
+  }
+
   /** The members of a directory whose names the user may see. */
   listable(dir: Node, { user }: RequestContext): Backing[] {
     this.#sight.forget();

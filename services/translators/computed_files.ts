@@ -40,6 +40,8 @@ export interface ComputedFilesOptions {
   readonly root: () => object;
   /** Whether a directory of that tree is a union of several. */
   readonly isUnion: (dir: object) => boolean;
+  /** Whether a directory is a union, or has a mount point among its names. */
+  readonly hasMounts: (dir: object) => boolean;
   /** The directory that has a stored file's name: in a union, one of the members. */
   readonly holderOf: (node: object) => object;
   /** The folder of installed modules as a file server, and `BUILT_IN_FOLDER`. */
@@ -140,6 +142,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
         const inPaths = options.inPaths(node);
         return inPaths && pathTarget(inPaths);
       },
+      hasMounts: options.hasMounts,
       holderOf: options.holderOf,
       refusedTexts: await options.refusedTexts(),
       checkInput,

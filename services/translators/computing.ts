@@ -46,6 +46,7 @@ export interface ComputingOptions {
   readonly outputOf: (node: object) => Output | undefined;
   /** The file or folder that a node stands for, if it is below `/x`. */
   readonly targetOf: (node: object) => object | undefined;
+  readonly hasMounts: OutputsOptions["hasMounts"];
   /** The directory that has a stored file's name: in a union, one of the members. */
   readonly holderOf: (node: object) => object;
   /** Throws EACCES where the caller may not use a computed file as an input. */
@@ -105,6 +106,7 @@ export class Computing {
       isOverQuota: (user) => terms?.refusal(user) !== undefined,
       outputOf,
       targetOf: options.targetOf,
+      hasMounts: options.hasMounts,
       checkInput,
       outputName,
       timesFile: join(home, "cache", "times"),

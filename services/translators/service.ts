@@ -38,6 +38,7 @@ export const translators = declareService({
       tree: namespace.server as Server,
       root: () => root,
       isUnion: (dir) => namespace.isUnion(dir as Node),
+      hasMounts: (dir) => namespace.hasMounts(dir as Node),
       holderOf: (node) => namespace.holder(node as Node),
       refusedTexts: refused.texts,
       modules: servers.host(modules),

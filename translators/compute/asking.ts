@@ -10,8 +10,8 @@ import { ALL_READERS } from "./inputs/readers.ts";
 
 /** The longest chain of computed files. */
 const DEPTH_MAX = 16;
-/** How many inputs are opened for one computed file, including the inputs of its inputs. */
-const INPUTS_MAX = 10_000;
+/** How many inputs are opened for one computed file, including the inputs of its inputs. A page may use several summaries of a full glob. */
+const INPUTS_MAX = 50_000;
 /** Of short inputs that are kept in memory for one computed file. */
 const PINNED_BYTES_MAX = 16 * 1024 * 1024;
 

@@ -26,6 +26,7 @@ import type { Peers } from "./peers.ts";
 import { type ParsedRecipe, RecipeFile } from "./recipe_file.ts";
 import { openStored, type StoredOptions } from "./inputs/stored_input.ts";
 import { Trees } from "./trees/trees.ts";
+import { InputIndexes } from "./trees/input_indexes.ts";
 import { UnseenNotes } from "./unseen_notes.ts";
 import { ChangeTimes } from "./change_times.ts";
 import { Asking } from "./asking.ts";
@@ -51,6 +52,8 @@ export interface OutputsOptions {
   readonly outputOf: (node: object) => Output | undefined;
   /** The file or folder that a node stands for, if it is below `/x`. */
   readonly targetOf?: (node: object) => object | undefined;
+  /** Whether mounts give a directory names of which its attributes do not tell. */
+  readonly hasMounts?: (dir: object) => boolean;
   /** Throws EACCES where the caller may not use a computed file as an input. `files` never sees it opened. */
   readonly checkInput?: (node: object, call: RequestContext) => void;
   /** The name of what a recipe of that name makes. */
@@ -68,7 +71,7 @@ export interface OutputsOptions {
   readonly whoHas?: (output: string, module: string) => Promise<NineError | undefined>;
   /** The error for a recipe whose input lies in a folder that is missing here, if another node may have hidden that. */
   readonly whoHides?: (recipe: string, folder: string) => NineError | undefined;
-  /** Opened for one computed file; 10,000. */
+  /** Opened for one computed file; 50,000. */
   readonly inputsMax?: number;
   /** Where the modification times of outputs are saved. */
   readonly timesFile?: string;
@@ -91,10 +94,12 @@ export class Outputs {
   #parsedBytes = 0;
   readonly trees: Trees;
   readonly times: ChangeTimes;
+  readonly inputIndexes: InputIndexes;
 
   constructor(readonly options: OutputsOptions) {
     this.known = new HashCache(options.compute.cache);
     this.trees = new Trees(options.compute.library);
+    this.inputIndexes = new InputIndexes(options);
     this.times = new ChangeTimes(options.timesFile);
   }
 

@@ -17,16 +17,21 @@ export function namingMistake(template: string): string | undefined {
 
 /** A recipe's `as`: gives each input of `each` the path of its output. Paths are lists of names. */
 export class Naming {
-  /** Whether an output's path is its input's folder, followed by exactly `depth` names. */
+  /** Whether an output's path is `prefix`, its input's folder, and then exactly `depth` names. */
   readonly keepsFolders: boolean;
+  /** The fixed names before those folders, as `en` in `en/{dir}/{name}`. */
+  readonly prefix: readonly string[];
   /** The names of the template, after those folders. */
   readonly #parts: readonly string[];
 
   constructor(readonly template = "{dir}/{name}") {
-    const [first, ...rest] = template.split("/");
-    this.keepsFolders = first === "{dir}" && rest.length > 0 &&
+    const parts = template.split("/");
+    const first = parts.findIndex((part) => part.includes("{"));
+    const rest = parts.slice(first + 1);
+    this.keepsFolders = parts[first] === "{dir}" && rest.length > 0 &&
       !rest.some((part) => VARIABLE_DEPTH.test(part));
-    this.#parts = this.keepsFolders ? rest : [first, ...rest];
+    this.prefix = this.keepsFolders ? parts.slice(0, first) : [];
+    this.#parts = this.keepsFolders ? rest : parts;
   }
 
   get depth(): number {
@@ -46,13 +51,6 @@ export class Naming {
         JSON.stringify(path)
       }, which is no valid path: rename or exclude that file`,
     );
-  }
-
-  /** A quick test that spares most names of a listing the full comparison. `tail` is as for `candidatesFor`. */
-  mayGive(name: string, tail: readonly string[]): boolean {
-    const [first] = this.#parts;
-    if (tail.length === 0 || !first.includes("{stem}") || first.includes("{dir}")) return true;
-    return tail[0].includes(name.slice(0, Math.max(0, name.lastIndexOf("."))));
   }
 
   /**

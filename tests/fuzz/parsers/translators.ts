@@ -76,8 +76,7 @@ function findInputAgain(text: string): void {
   const naming = new Naming(template);
   const output = naming.outputOf(["folder", name]);
   assertInside(output.join("/"));
-  const tail = output.slice(naming.keepsFolders ? 1 : 0);
-  assert.ok(naming.mayGive(name, tail));
+  const tail = output.slice(naming.keepsFolders ? naming.prefix.length + 1 : 0);
   assert.ok(naming.candidatesFor(tail, undefined)?.includes(name) ?? true);
 }
 

@@ -7,6 +7,7 @@ import { findLocations, type NamedLocation, nameIn, type Search } from "../input
 import type { ReadRecipe, RecipeFile } from "../recipe_file.ts";
 import { EachPattern } from "./each_pattern.ts";
 import { InputFolder } from "./input_folder.ts";
+import type { IndexedInput, InputIndex } from "./input_index.ts";
 
 /** An input, and the path of its output. */
 interface Match {
@@ -24,8 +25,8 @@ export interface Claims {
 }
 
 /**
- * Maps the outputs of a recipe with `each` back to its inputs, for one request. Nothing is remembered: names are looked
- * up as the user who asks. Where an output's path tells its input's, that costs the same in a folder of any size.
+ * Maps the outputs of a recipe with `each` back to its inputs, for one request, as the user who asks. Where an output's
+ * path tells its input's, that name is looked up. Otherwise an index of the folders has the answer.
  */
 export class EachInputs {
   readonly #naming: Naming;
@@ -62,7 +63,8 @@ export class EachInputs {
   async typeOf(path: readonly string[]): Promise<"file" | "directory"> {
     const { files, directory } = await this.#claimsOn(path);
     if (files.size > 0) return "file";
-    if (directory !== undefined || (await this.mirroredBy(path)).length > 0) return "directory";
+    if (directory !== undefined || this.#isAbovePrefix(path)) return "directory";
+    if ((await this.mirroredBy(path)).length > 0) return "directory";
     throw this.#noInput(path);
   }
 
@@ -94,13 +96,25 @@ export class EachInputs {
     const listed = new Map<string, Claims>();
     const claimsOn = (name: string) => listed.getOrInsertComputed(name, () => ({ files: new Map() }));
     const add = (match: Match) => addClaim(claimsOn(match.output[path.length]), match, path.length + 1);
-    for (const folder of await this.mirroredBy(path)) {
-      for await (const entry of folder.entries()) {
-        if (typeof entry === "string") add(this.#matchOf(folder, entry));
-        else if (await entry.mayHaveInputs()) claimsOn(entry.names.at(-1)!).directory = entry.spelled;
+    for (const base of this.#isAbovePrefix(path) ? this.bases : []) {
+      if (await base.mayHaveInputs()) claimsOn(this.#naming.prefix[path.length]).directory = base.spelled;
+    }
+    for (const top of this.#naming.keepsFolders ? await this.mirroredBy(path) : this.bases) {
+      const index = await this.#indexOf(top);
+      for (const looked of index.looked) this.search.onLook(looked);
+      for await (const match of this.#present(top, [...index.misnamed, ...index.placeOf(path).below])) {
+        add(match);
+      }
+      for (const name of this.#naming.keepsFolders ? index.subfolders : []) {
+        const folder = await top.descend([name]);
+        if (await folder?.mayHaveInputs()) claimsOn(name).directory = folder!.spelled;
       }
     }
-    for (const match of await this.#matchesAt(path)) if (match.output.length > path.length) add(match);
+    for (const top of this.#naming.keepsFolders ? await this.#foldersFor(path) : []) {
+      const matches = await this.#byName(top, path) ??
+        this.#present(top, (await this.#indexOf(top)).placeOf(path).below);
+      for await (const match of matches) if (match.output.length > path.length) add(match);
+    }
     return listed;
   }
 
@@ -125,59 +139,88 @@ export class EachInputs {
   /** The folders of inputs whose outputs are in the directory at a path. None unless `as` keeps folders. */
   async mirroredBy(path: readonly string[]): Promise<InputFolder[]> {
     const folders: InputFolder[] = [];
-    for (const base of this.#naming.keepsFolders ? this.bases : []) {
-      const folder = await base.descend(path);
+    const { keepsFolders, prefix } = this.#naming;
+    for (const base of keepsFolders && startsWith(path, prefix) ? this.bases : []) {
+      const folder = await base.descend(path.slice(prefix.length));
       if (folder) folders.push(folder);
     }
     return folders;
   }
 
+  /** Whether a path leads towards the fixed names with which `as` begins. */
+  #isAbovePrefix(path: readonly string[]): boolean {
+    return path.length < this.#naming.prefix.length && startsWith(this.#naming.prefix, path);
+  }
+
+  /** The claims of all inputs, except for those in the folders that the path mirrors. */
   async #claimsOn(path: readonly string[]): Promise<Claims> {
     const claims: Claims = { files: new Map() };
-    for (const match of await this.#matchesAt(path)) addClaim(claims, match, path.length);
+    for (const top of await this.#foldersFor(path)) {
+      const matches = await this.#byName(top, path) ?? await this.#byIndex(top, path);
+      for (const match of matches) addClaim(claims, match, path.length);
+    }
     return claims;
   }
 
-  /** The inputs whose outputs are at or below a path, except for those in the folders that it mirrors. */
-  async #matchesAt(path: readonly string[]): Promise<Match[]> {
+  /** The folders to search for inputs whose outputs are at or below a path, except for those that it mirrors. */
+  async #foldersFor(path: readonly string[]): Promise<readonly InputFolder[]> {
+    const { keepsFolders, depth } = this.#naming;
+    if (!keepsFolders) return this.bases;
+    const folders: InputFolder[] = [];
+    for (let kept = Math.max(0, path.length - depth); kept < path.length; kept++) {
+      folders.push(...await this.mirroredBy(path.slice(0, kept)));
+    }
+    return folders;
+  }
+
+  /** The inputs in a folder whose outputs are at or below a path. Undefined unless the path tells their names. */
+  async #byName(folder: InputFolder, path: readonly string[]): Promise<Match[] | undefined> {
+    const { keepsFolders, prefix } = this.#naming;
+    if (!keepsFolders && folder.pattern.isDeep) return undefined;
+    const tail = path.slice(prefix.length + folder.names.length);
+    const names = this.#naming.candidatesFor(tail, folder.pattern.extension);
+    if (!names) return undefined;
     const matches: Match[] = [];
-    if (this.#naming.keepsFolders) {
-      for (let kept = Math.max(0, path.length - this.#naming.depth); kept < path.length; kept++) {
-        for (const folder of await this.mirroredBy(path.slice(0, kept))) {
-          await this.#addMatches(matches, folder, path, kept);
-        }
-      }
-    } else {
-      for (const base of this.bases) {
-        for await (const folder of base.withAllBelow()) await this.#addMatches(matches, folder, path, 0);
-      }
+    for (const name of names) {
+      if (!await folder.file(name)) continue;
+      const output = this.#naming.outputOf([...folder.names, name]);
+      if (startsWith(output, path)) matches.push({ folder, name, output });
     }
     return matches;
   }
 
-  /** The first `kept` names of the path are those of the folder. */
-  async #addMatches(
-    matches: Match[],
-    folder: InputFolder,
-    path: readonly string[],
-    kept: number,
-  ): Promise<void> {
-    const tail = path.slice(kept);
-    const candidates = this.#naming.candidatesFor(tail, folder.pattern.extension);
-    for await (const name of candidates ?? folder.entries((name) => this.#naming.mayGive(name, tail))) {
-      if (typeof name !== "string" || candidates && !await folder.file(name)) continue;
-      const match = this.#matchOf(folder, name);
-      if (path.every((part, i) => part === match.output[i])) matches.push(match);
-    }
+  /** The inputs whose outputs are at a path, and one whose output is below it. */
+  async #byIndex(top: InputFolder, path: readonly string[]): Promise<Match[]> {
+    const { at, below } = (await this.#indexOf(top)).placeOf(path);
+    const matches = await Array.fromAsync(this.#present(top, at));
+    for await (const match of this.#present(top, below)) return [...matches, match];
+    return matches;
   }
 
-  #matchOf(folder: InputFolder, name: string): Match {
-    return { folder, name, output: this.#naming.outputOf([...folder.names, name]) };
+  #indexOf(top: InputFolder): Promise<InputIndex> {
+    return this.file.outputs.inputIndexes.of(top, this.recipe, this.#naming);
+  }
+
+  /** Those inputs of the index of `top` that exist for this request. Throws for one whose output has no valid path. */
+  async *#present(top: InputFolder, inputs: readonly IndexedInput[]): AsyncGenerator<Match> {
+    let listed: IndexedInput["folder"] | undefined;
+    let folder: InputFolder | undefined;
+    for (const { folder: its, name, output, isCertain } of inputs) {
+      await this.search.yieldIfDue();
+      if (its !== listed) folder = await top.descend((listed = its).names);
+      if (!folder || !isCertain && !await ignoreErrno(["ELOOP"], folder.file(name))) continue;
+      if (output instanceof Error) throw output;
+      yield { folder, name, output };
+    }
   }
 
   #noInput(path: readonly string[]): NineError {
     return new NineError("ENOENT", `${this.recipe.path} has no input for ${path.join("/")}`);
   }
+}
+
+function startsWith(path: readonly string[], start: readonly string[]): boolean {
+  return start.every((name, i) => name === path[i]);
 }
 
 /** `depth` is the length of the claimed path. */

@@ -1,4 +1,4 @@
-import { Qt } from "../../../9p/mod.ts";
+import { type Entry, Qt } from "../../../9p/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import {
   brokenLinkNote,
@@ -34,7 +34,7 @@ export class InputFolder {
 
   /** The input of that name, if there is one. */
   async file(name: string): Promise<NamedLocation | undefined> {
-    if (!this.#matches(name, false) || isCopy(this.search, this.node, name)) return undefined;
+    if (!this.matches(name, false) || isCopy(this.search, this.node, name)) return undefined;
     const node = await step(this.search, this.node, name, true);
     if (!node || this.search.server.qid(node).type & Qt.DIR) return undefined;
     return { node, path: reachable(this.search, node), name: nameIn(this.spelled, name) };
@@ -42,7 +42,7 @@ export class InputFolder {
 
   async descend([name, ...rest]: readonly string[]): Promise<InputFolder | undefined> {
     if (name === undefined) return this;
-    if (!this.#matches(name, true)) return undefined;
+    if (!this.matches(name, true)) return undefined;
     const { search, pattern } = this;
     const node = await ignoreErrno(["ENOENT"], subfolder(search, this.node, name));
     return node &&
@@ -50,25 +50,26 @@ export class InputFolder {
   }
 
   /** The names of its inputs, and its folders. */
-  async *entries(isWanted: (name: string) => boolean = () => true): AsyncGenerator<string | InputFolder> {
+  async *entries(): AsyncGenerator<string | InputFolder> {
     const { search } = this;
     search.onLook(folderOf(search.server, this.node));
-    const mayMatch = (name: string) => isWanted(name) && (this.pattern.isDeep || this.#matches(name, false));
+    const mayMatch = (name: string) => this.pattern.isDeep || this.matches(name, false);
     for await (const { name, qid: { type } } of entriesIn(search, this.node, mayMatch)) {
       if (type & Qt.DIR) {
         const folder = await this.descend([name]);
         if (folder) yield folder;
       } else if (type & Qt.SYMLINK) {
         if (await ignoreErrno(["ELOOP"], this.file(name))) yield name;
-      } else if (this.#matches(name, false)) yield name;
+      } else if (this.matches(name, false)) yield name;
     }
   }
 
-  /** Itself, and all folders below it. */
-  async *withAllBelow(): AsyncGenerator<InputFolder> {
-    yield this;
-    if (!this.pattern.isDeep) return;
-    for await (const entry of this.entries()) if (entry instanceof InputFolder) yield* entry.withAllBelow();
+  /** The entries that may be inputs, lead to inputs, or be recipes. `onLook` gets the listed folders. */
+  async allEntries(isRecipe: (name: string) => boolean, onLook: (path: string) => void): Promise<Entry[]> {
+    const search = { ...this.search, onLook };
+    onLook(folderOf(search.server, this.node));
+    const isWanted = (name: string) => this.pattern.isDeep || isRecipe(name) || this.matches(name, false);
+    return await Array.fromAsync(entriesIn(search, this.node, isWanted));
   }
 
   /** An unreadable folder counts, so that a recipe over its outputs fails instead of leaving it out. */
@@ -89,7 +90,7 @@ export class InputFolder {
     const { search, node } = this;
     const notes: string[] = [];
     const mayMatch = (name: string) =>
-      this.pattern.isDeep || name.startsWith(".") || this.#matches(name, false);
+      this.pattern.isDeep || name.startsWith(".") || this.matches(name, false);
     for await (const { name, qid: { type } } of entriesIn(search, node, mayMatch)) {
       if (name.startsWith(".")) this.#noteDotFile(name, (type & Qt.DIR) !== 0);
       if (type & Qt.DIR) {
@@ -97,9 +98,9 @@ export class InputFolder {
         // The listing of the outputs reports a folder that cannot be searched.
         notes.push(...await ignoreErrno(["EACCES", "E2BIG", "ENOENT"], below) ?? []);
       } else if (type & Qt.SYMLINK) {
-        if (this.#matches(name, false) && !await ignoreErrno(["ELOOP"], step(search, node, name, true))) {
+        if (this.matches(name, false) && !await ignoreErrno(["ELOOP"], step(search, node, name, true))) {
           notes.push(brokenLinkNote(search, node, name));
-        } else if (this.#matches(name, true) && await isLinkToFolder(search, node, name)) {
+        } else if (this.matches(name, true) && await isLinkToFolder(search, node, name)) {
           linkedFolders.add(nameIn(this.spelled, name));
         }
       }
@@ -124,7 +125,8 @@ export class InputFolder {
     return false;
   }
 
-  #matches(name: string, isDirectory: boolean): boolean {
+  /** Whether a file of that name is an input or, for a directory, whether inputs can be below it. */
+  matches(name: string, isDirectory: boolean): boolean {
     return this.pattern.matches([...this.names, name], isDirectory) &&
       !this.search.exclusion?.covers(nameIn(this.spelled, name));
   }
