@@ -50,5 +50,6 @@ parameters:
   - { name: tidy, type: boolean, default: true, description: As for csv2json }
   - { name: repeats, type: boolean, default: false, description: As for csv2json }
   - { name: unguard, type: boolean, description: As for csv2json }
+  - { name: fill, type: boolean, default: false, description: As for csv2json }
 limits: { memory: 1GiB, time: 60s, output: 256MiB }
 capabilities: []

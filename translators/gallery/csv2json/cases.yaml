@@ -46,7 +46,16 @@
 - name: a row that is too short for its header is an error with its line
   input: "a,b\n1,2\n3\n"
   fails: true
-  message: The row at line 3 has 1 fields and the header has 2
+  message: The row at line 3 has 1 fields and the header has 2; fill=true
+- name: short rows are filled on request, also if no row is as long as the header
+  with: { fill: true }
+  input: "version,name,eol,esm\n4.10,Warty\n5.04,Hoary\n6.06,Dapper,2009\n"
+  output: |
+    [
+    {"version":"4.10","name":"Warty","eol":"","esm":""},
+    {"version":"5.04","name":"Hoary","eol":"","esm":""},
+    {"version":"6.06","name":"Dapper","eol":"2009","esm":""}
+    ]
 - name: a delimiter of two characters is refused
   with: { delimiter: ab }
   input: ""

@@ -42,5 +42,9 @@ parameters:
   - name: unguard
     type: boolean
     description: With false, the apostrophe that guards a formula, as in '=1+1, stays in the text
+  - name: fill
+    type: boolean
+    default: false
+    description: Whether a row that is shorter than the header gets empty fields at its end, instead of an error
 limits: { memory: 256MiB, time: 60s, output: 4GiB }
 capabilities: []

@@ -73,3 +73,13 @@
   inputFile: testdata/cut.pdf
   output: "First\n\f"
   quiet: true
+- name: a currency sign of pdflatex's bitmap font is refused
+  with: { pages: "1" }
+  inputFile: testdata/symbols.pdf
+  fails: true
+  message: "beside a number"
+- name: its bullets and copyright sign are only marked
+  with: { pages: "2" }
+  inputFile: testdata/symbols.pdf
+  output: "\uFFFD 3 apples, \uFFFD 2024\n\f"
+  message: "U+FFFD"

@@ -420,9 +420,75 @@
   with: { query: "select id from input where a > 500" }
   input: "id;a\n1;1234 TL\n2;90 TL\n"
   fails: true
-  message: replace() and cast()
+  message: cast("a" as real)
 - name: but a subquery may clean it, and keep its name
   with: { query: "select sum(a) s from (select cast(a as real) as a from input) where a > 500" }
   input: "id;a\n1;1234 TL\n2;90 TL\n"
   output: "s\n1234.0\n"
   message: is text
+- name: the greatest of amounts with a unit is refused
+  with: { query: "select max(a) from input" }
+  input: "id,a\n1,\"1,234円\"\n2,900円\n"
+  fails: true
+  message: "cast(replace(\"a\", ',', '') as real)"
+- name: and so is their order
+  with: { query: "select * from input order by 2 desc" }
+  input: "id;a\n1;1.234,50 TL\n2;90,00 TL\n"
+  fails: true
+  message: "cast(replace(replace(\"a\", '.', ''), ',', '.') as real)"
+- name: also in a window
+  with: { query: "select rank() over (order by a) from input" }
+  input: "id,a\n1,5%\n2,10%\n"
+  fails: true
+  message: would not be ranked
+- name: and their comparison with each other
+  with: { query: "select id from input where a > b" }
+  input: "id,a,b\n1,5 kg,10 kg\n2,20 kg,3 kg\n"
+  fails: true
+  message: would not be ranked
+- name: the remedy may keep the column's name
+  with: { query: "select cast(replace(a, ',', '') as real) as a from input order by a" }
+  input: "id,a\n1,\"1,234円\"\n2,900円\n"
+  output: "a\n900.0\n1234.0\n"
+- name: addresses, seats, versions and codes are sorted as text, beside amounts that are only shown
+  with: { query: "select * from input order by 1, seat, version, zip, ticket, cast(share as text)" }
+  input: "street,seat,version,zip,ticket,share\n9 Elm St,9B,1.9.0,01067,#9,5%\n12 Main St,12A,1.10.2,10115,#12,10%\n"
+  output: "street,seat,version,zip,ticket,share\n\"12 Main St\",12A,1.10.2,10115,#12,10%\n\"9 Elm St\",9B,1.9.0,01067,#9,5%\n"
+- name: a column that only a natural join matches on is loaded
+  with: { query: "select count(*) n from input a natural join input b" }
+  input: "k,v\np,1\nq,2\n"
+  output: "n\n2\n"
+- name: and one that only using names, as a string
+  with: { query: "select count(*) n from input a join input b using ('k')" }
+  input: "k,v\np,1\nq,2\n"
+  output: "n\n2\n"
+- name: and one that a string names
+  with: { query: "select input.'k' as x from input" }
+  input: "k,v\np,1\nq,2\n"
+  output: "x\np\nq\n"
+- name: and those that a table after in stands for
+  with: { query: "select ('p', 1) in input as x" }
+  input: "k,v\np,1\nq,2\n"
+  output: "x\n1\n"
+- name: and those that a later statement reads
+  with: { query: "alter table input rename column 'k' to z; select z from input" }
+  input: "k,v\np,1\nq,2\n"
+  output: "z\np\nq\n"
+- name: the schema has the types of columns that are not read
+  with: { query: "select type from pragma_table_info('input')" }
+  input: "k,v\np,1\nq,2\n"
+  output: "type\nTEXT\nINTEGER\n"
+- name: rows are counted without any column
+  with: { query: "select count(*) n, max(rowid) m from INPUT" }
+  input: "k,v\np,1\nq,2\n"
+  output: "n,m\n2,2\n"
+- name: one amount with a unit among numbers is not ranked
+  with: { query: "select a from input order by a" }
+  input: "id,a\n1,900\n2,12 kg\n3,50\n"
+  fails: true
+  message: would not be ranked
+- name: a placeholder is not the greatest number
+  with: { query: "select max(a) from input" }
+  input: "id,a\n1,900\n2,n/a\n3,50\n"
+  fails: true
+  message: nullif("a", 'n/a')

@@ -35,6 +35,7 @@ parameters:
   - { name: tidy, type: boolean, default: true, description: As for csv2json }
   - { name: repeats, type: boolean, default: false, description: As for csv2json }
   - { name: unguard, type: boolean, description: As for csv2json }
+  - { name: fill, type: boolean, default: false, description: As for csv2json }
   - name: dates
     values: [dmy, mdy, ymd]
     description: The order of day, month and year in a date such as 01/02/25; without, its column must show it

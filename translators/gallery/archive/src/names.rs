@@ -3,23 +3,31 @@
 use std::borrow::Cow;
 use std::cell::Cell;
 
+use chardetng::{EncodingDetector, Iso2022JpDetection};
 use encoding_rs::{
-    WINDOWS_1250, WINDOWS_1252, WINDOWS_1253, WINDOWS_1254, WINDOWS_1255, WINDOWS_1256, WINDOWS_1257,
+    BIG5, EUC_KR, GBK, IBM866, SHIFT_JIS, WINDOWS_874, WINDOWS_1250, WINDOWS_1252, WINDOWS_1253,
+    WINDOWS_1254, WINDOWS_1255, WINDOWS_1256, WINDOWS_1257, WINDOWS_1258,
 };
 use filter::{Encoding, Failure, Parameters};
 use oem_cp::code_table::DECODING_TABLE_CP_MAP;
 
 /// The code pages of DOS that the detector does not know, each with the encoding of Windows that has the same letters.
 /// 850 has those of 437 in the same places.
-const DOS_PAGES: [(u16, &encoding_rs::Encoding); 7] = [
+const DOS_PAGES: [(u16, &encoding_rs::Encoding); 8] = [
     (850, WINDOWS_1252),
     (852, WINDOWS_1250),
     (857, WINDOWS_1254),
     (775, WINDOWS_1257),
+    // The detector knows Estonian in this one.
+    (775, WINDOWS_1252),
     (862, WINDOWS_1255),
     (737, WINDOWS_1253),
     (720, WINDOWS_1256),
 ];
+
+/// Those that it knows.
+const KNOWN_PAGES: [&encoding_rs::Encoding; 7] =
+    [IBM866, GBK, SHIFT_JIS, EUC_KR, BIG5, WINDOWS_874, WINDOWS_1258];
 
 #[derive(Clone, Copy)]
 enum Page {
@@ -98,36 +106,31 @@ impl Names {
         })
     }
 
-    /// For a code page of DOS, the detector is asked whether it recognises the same letters in the encoding of Windows.
+    /// The detector scores the names under each code page that Windows writes into zip archives, and the best one wins.
     fn detect(&self) -> Page {
-        let plain = legacy::detect(&self.evidence);
-        if !self.may_be_dos || plain == encoding_rs::IBM866 || has_kana_word(plain, &self.evidence) {
-            return Page::Named(plain);
+        if !self.may_be_dos {
+            return Page::Named(legacy::detect(&self.evidence));
         }
-        let fits = |(number, twin): &&(u16, &'static encoding_rs::Encoding)| {
+        let dos = DOS_PAGES.iter().map(|(number, twin)| {
             let text = from_dos(&self.evidence, *number);
             let (bytes, _, has_other_letters) = twin.encode(&text);
             // Under a wrong code page, some letters become signs.
             let has_signs =
                 text.chars().any(|one| !one.is_ascii() && !one.is_alphabetic() && !"°§«»´".contains(one));
-            !has_other_letters && !has_signs && legacy::detect(&bytes) == *twin
-        };
-        // In these languages, DOS and Windows have the same code page.
-        let is_shared = !plain.is_single_byte() || plain == encoding_rs::WINDOWS_874;
-        match DOS_PAGES.iter().find(fits) {
-            Some((number, _)) => Page::Dos(*number),
-            None if is_shared => Page::Named(plain),
-            None => Page::Dos(850),
-        }
+            (Page::Dos(*number), score(&bytes, twin).filter(|_| !has_other_letters && !has_signs))
+        });
+        let known =
+            KNOWN_PAGES.iter().map(|encoding| (Page::Named(encoding), score(&self.evidence, encoding)));
+        // The first of equal scores wins.
+        dos.chain(known).rev().max_by_key(|(_, score)| *score).expect("there are pages").0
     }
 }
 
-/// In a code page of DOS, kana look like Latin letters, of which every other is an `â`.
-fn has_kana_word(encoding: &'static encoding_rs::Encoding, bytes: &[u8]) -> bool {
-    let text = encoding.decode_without_bom_handling(bytes).0;
-    let is_kana = |letter: char| ('\u{3041}'..='\u{30fc}').contains(&letter);
-    encoding == encoding_rs::SHIFT_JIS
-        && text.chars().zip(text.chars().skip(1)).any(|(first, second)| is_kana(first) && is_kana(second))
+/// None if the bytes cannot be text in that encoding. chardetng promises no stable scores, so its version is pinned.
+fn score(bytes: &[u8], encoding: &'static encoding_rs::Encoding) -> Option<i64> {
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    detector.feed(bytes, true);
+    detector.find_score(encoding)
 }
 
 fn from_dos(bytes: &[u8], number: u16) -> String {

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use crate::json::is_number;
 
-/// A longer one comes before its own end.
+/// A longer one comes before its own end. `may_be_amount` knows their first letters.
 const CURRENCIES: [&str; 27] = [
     "US$", "R$", "$", "€", "£", "¥", "￥", "₹", "₩", "₽", "₺", "₪", "zł", "Kč", "kr", "USD", "EUR", "GBP",
     "CHF", "JPY", "CNY", "INR", "CAD", "AUD", "SEK", "NOK", "DKK",
@@ -26,10 +26,20 @@ pub fn amount(text: &str, mark: char) -> Option<Amount<'_>> {
     if is_number(text.as_bytes()) && (mark == '.' || !text.contains('.')) {
         return Some(Amount { number: text.into(), currency: "" });
     }
-    text.bytes()
-        .take(10)
-        .any(|byte| byte.is_ascii_digit() || b" -".contains(&byte))
-        .then(|| written(text, mark))?
+    may_be_amount(text.as_bytes()).then(|| written(text, mark))?
+}
+
+/// A quick test that keeps out words and dates, as every cell of a table comes here.
+#[inline]
+fn may_be_amount(text: &[u8]) -> bool {
+    let is_sign = |byte: &u8| byte.is_ascii_digit() || *byte == b'-';
+    // Of the currencies, only kr and zł begin with a small letter.
+    let is_word = matches!(text, [b'a'..=b'j' | b'l'..=b'y', ..]);
+    let is_date = matches!(text, [b'0'..=b'9', _, _, b'0'..=b'9', b'-', b'0'..=b'9', ..]);
+    !is_word
+        && !is_date
+        && text.iter().take(10).any(|byte| is_sign(byte) || *byte == b' ')
+        && text.iter().any(is_sign)
 }
 
 fn written(text: &str, mark: char) -> Option<Amount<'static>> {

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-use crate::csv::{Notes, Options};
+use crate::csv::{Notes, Options, Row};
 use crate::types::{Evidence, Type, stray_note, types_of};
 
 const TOTALS: [&str; 6] = ["total", "totals", "grand total", "sum", "summe", "gesamt"];
@@ -59,6 +59,7 @@ impl Table {
         self.rows.len()
     }
 
+    #[inline]
     pub fn cell(&self, row: usize, column: usize) -> Cell<'_> {
         let start = |ends: &[usize], at: usize| at.checked_sub(1).map_or(0, |before| ends[before]);
         let (at, kind) = (start(&self.rows, row) + column, self.types[column]);
@@ -76,6 +77,18 @@ impl Table {
         self.texts += text;
         self.ends.push(self.texts.len());
         self.forms.push(form);
+    }
+
+    /// The fields of CSV, in one copy. An empty one is null.
+    pub(crate) fn push_fields(&mut self, row: &Row) {
+        let mut end = self.texts.len();
+        self.texts +=
+            str::from_utf8(row.bytes()).expect("the reader is given UTF-8, and cuts it at ASCII only");
+        for field in row.fields() {
+            end += field.len();
+            self.ends.push(end);
+            self.forms.push(if field.is_empty() { Form::Null } else { Form::Field });
+        }
     }
 
     pub(crate) fn push_json(&mut self, value: &Value) {
@@ -115,8 +128,9 @@ impl Table {
         }
         self.note_totals(notes);
         let mut columns: Vec<Evidence> = self.names.iter().map(|_| Evidence::default()).collect();
-        for (at, evidence) in columns.iter_mut().enumerate() {
-            for cell in self.column(at) {
+        for row in 0..self.height() {
+            for (at, evidence) in columns.iter_mut().enumerate() {
+                let cell = self.cell(row, at);
                 if cell.form == Form::JsonNumber { evidence.add_number() } else { evidence.add(cell.text) }
             }
         }

@@ -1,5 +1,6 @@
 //! What the Rust modules of the gallery share: parameters from the command line, streams, and text in any encoding.
 
+mod allocator;
 mod encoding;
 mod inputs;
 mod text;

@@ -11,6 +11,8 @@ use crate::text_string::decode;
 
 /// Glyphs are measured in thousandths of the font's size.
 const EM: f64 = 1000.0;
+/// The codes of ∗ † ‡ • ™ § © ® ¶ in TeX's font of text symbols. A number means the same without them.
+const TEX_MARKS: [u32; 9] = [42, 132, 133, 136, 151, 167, 169, 174, 182];
 
 #[derive(Clone)]
 pub struct Placed {
@@ -22,6 +24,8 @@ pub struct Placed {
     /// The font's size on the page.
     pub size: f64,
     pub is_visible: bool,
+    /// A symbol of a bitmap font that does not say what it shows, and that could be a currency sign or a unit.
+    pub may_be_unit: bool,
 }
 
 #[derive(Default)]
@@ -75,6 +79,9 @@ impl Device<'_> for Glyphs {
                 direction,
                 size,
                 is_visible: !matches!(mode, DrawMode::Invisible),
+                may_be_unit: known.is_none()
+                    && matches!(**glyph, Glyph::Type3(_))
+                    && !TEX_MARKS.contains(&glyph.char_code()),
             };
             letters.push((known.map_or(glyph.char_code(), u32::from), placed));
         }

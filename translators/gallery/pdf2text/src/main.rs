@@ -49,11 +49,13 @@ fn main() -> ExitCode {
         let cache = InterpreterCache::new();
         let read = |page| PageText::read(&pdf, page, &cache);
         let (mut letters, mut unknown, mut has_graphics) = (0, 0, false);
+        let mut lacking_unit = None;
         for (number, page) in (1..).zip(pdf.pages().iter()).filter(|(number, _)| wanted.contains(number)) {
             let page = read(page);
             if let Some(damage) = page.damage {
                 refuse(&format!("Page {number} is damaged: {damage}"))?;
             }
+            lacking_unit = lacking_unit.or(page.lacks_unit.then_some(number));
             letters += page.text.chars().filter(|letter| !letter.is_whitespace()).count();
             unknown += page.text.matches(char::REPLACEMENT_CHARACTER).count();
             has_graphics |= page.has_graphics;
@@ -64,6 +66,11 @@ fn main() -> ExitCode {
             refuse(
                 "The fonts do not say which letters most of the text shows: make the PDF with other fonts, or use a program for OCR",
             )?;
+        }
+        if let Some(number) = lacking_unit {
+            refuse(&format!(
+                "On page {number}, a bitmap font does not say which symbol stands beside a number, such as € or £. In LaTeX, \\usepackage{{lmodern}} replaces that font"
+            ))?;
         }
         if unknown > 0 {
             eprintln!(

@@ -10,12 +10,14 @@ use hayro_interpret::{
     Context, InterpreterCache, InterpreterSettings, InterpreterWarning, TransformExt, interpret_page, kurbo,
 };
 
-use crate::glyphs::Glyphs;
+use crate::glyphs::{Glyphs, Placed};
 use crate::{accents, forms, lines, overprint};
 
 pub struct PageText {
     pub text: String,
     pub has_graphics: bool,
+    /// Whether a number stands beside a symbol that could not be read, as pdflatex's € does.
+    pub lacks_unit: bool,
     /// Why some of the text may be missing or wrong.
     pub damage: Option<&'static str>,
 }
@@ -48,9 +50,17 @@ impl PageText {
         Self {
             text: lines::text_of(&placed) + &values.unwrap_or_default(),
             has_graphics: glyphs.has_graphics,
+            lacks_unit: lacks_unit(&placed),
             damage,
         }
     }
+}
+
+fn lacks_unit(glyphs: &[Placed]) -> bool {
+    let is_digit = |glyph: &Placed| glyph.text.starts_with(|first: char| first.is_ascii_digit());
+    glyphs.array_windows().any(|[a, b]| {
+        (a.may_be_unit && is_digit(b) || b.may_be_unit && is_digit(a)) && lines::is_same_line(a, b)
+    })
 }
 
 /// hayro skips a stream that it cannot unpack.

@@ -15,6 +15,7 @@ use database::rusqlite::types::ValueRef;
 use filter::Failure;
 
 use crate::dates::{Dates, ambiguity, is_iso};
+use crate::units::{Amount, misordered_amount};
 use crate::usage::{Bound, Query, Use};
 use crate::written_date::{BYTES_MAX, Reading, is_overlong_date};
 
@@ -60,16 +61,7 @@ impl<'a> Column<'a> {
         uses: &[Use],
         query: &Query,
     ) -> Result<Self, Failure> {
-        let mut column = Self {
-            table,
-            name,
-            storage: Storage::Text,
-            parts,
-            spellings: HashMap::new(),
-            spelled: HashMap::new(),
-            skips_placeholders: false,
-            writes_points: false,
-        };
+        let mut column = Self { parts, ..Self::unread(table, name) };
         column.storage = column.plain_storage();
         match column.storage {
             _ if uses.is_empty() => {}
@@ -86,6 +78,24 @@ impl<'a> Column<'a> {
             _ => {}
         }
         Ok(column)
+    }
+
+    /// A column that the query does not read. Its cells are not loaded.
+    pub fn unread(table: &'a str, name: String) -> Self {
+        Self {
+            table,
+            name,
+            storage: Storage::Text,
+            parts: Vec::new(),
+            spellings: HashMap::new(),
+            spelled: HashMap::new(),
+            skips_placeholders: false,
+            writes_points: false,
+        }
+    }
+
+    pub fn is_read(&self) -> bool {
+        !self.parts.is_empty()
     }
 
     /// Makes a column of written dates sort by date. Fails if the query needs that order, and a date has several readings.
@@ -258,7 +268,7 @@ impl<'a> Column<'a> {
         self.note_differing_files(uses);
         let is_respelled = |cell: &Cell<'a>| match self.stored(*cell) {
             ValueRef::Integer(_) => !data::json::is_number(cell.text.as_bytes()) || cell.text == "-0",
-            ValueRef::Real(number) => real_text(number) != cell.text,
+            ValueRef::Real(number) => !is_plain_real(cell.text) && real_text(number) != cell.text,
             _ => false,
         };
         let respelled = self.cells().find(is_respelled);
@@ -342,7 +352,11 @@ impl<'a> Column<'a> {
             "In the column {0:?}, '{1:.40}' is greater than any number, and counts as its first digits or as 0; nullif({0:?}, '{1:.40}') leaves it out",
             self.name, cell.text
         );
-        refuse_or_note(message, self.is_computed_with(cell, uses, query))
+        let is_greatest = query.has("max")
+            && query.takes_extreme(&self.name)
+            && !is_named(cell, query)
+            && !query.has("typeof");
+        refuse_or_note(message, is_greatest || self.is_computed_with(cell, uses, query))
     }
 
     fn note_differing_files(&self, uses: &[Use]) {
@@ -396,6 +410,26 @@ impl<'a> Column<'a> {
             && !query.redefines(&self.name)
             && !is_named(cell, query)
             && !query.has("typeof")
+    }
+
+    /// Fails if the query ranks amounts with a unit, which as text put `900円` after `1,234円`.
+    pub fn check_amount_order(self, place: usize, query: &Query) -> Result<Self, Failure> {
+        let name = &self.name;
+        let texts = || self.cells().filter(|cell| cell.literal().is_none()).map(|cell| cell.text);
+        let amount = match self.storage {
+            _ if !query.orders(name, place) => None,
+            Storage::Text => misordered_amount(self.cells().map(|cell| cell.text)),
+            // Among numbers, one such amount is enough: it would rank above them all.
+            _ => texts().filter(|text| query.strings().all(|own| own != *text)).find_map(Amount::parse),
+        };
+        if let Some(amount) = amount {
+            return Err(Failure::input(format!(
+                "The column {name:?} has amounts such as {:?}, which are text and would not be ranked by their value: write {} for numbers, or cast({name:?} as text) for the order of texts",
+                amount.text,
+                amount.conversion(name)
+            )));
+        }
+        Ok(self)
     }
 
     /// Fails if the query asks what lies before or after a date, and would get the answer from the spelling.
@@ -459,6 +493,19 @@ fn number(literal: &str) -> Option<ValueRef<'static>> {
         }
         _ => literal.parse().ok().map(ValueRef::Integer),
     }
+}
+
+/// Whether SQLite prints this number as it is written, which takes far longer to try.
+fn is_plain_real(text: &str) -> bool {
+    let Some((whole, fraction)) = text.strip_prefix('-').unwrap_or(text).split_once('.') else {
+        return false;
+    };
+    let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+    text.len() <= 15
+        && is_digits(whole)
+        && is_digits(fraction)
+        && !fraction.ends_with('0')
+        && (!whole.starts_with('0') || (whole == "0" && !fraction.starts_with("000")))
 }
 
 fn bits(value: ValueRef) -> Option<u64> {

@@ -5,8 +5,10 @@ mod date_checks;
 mod date_functions;
 mod dates;
 mod inputs;
+mod reads;
 mod result;
 mod tables;
+mod units;
 mod usage;
 mod written_date;
 
@@ -21,6 +23,7 @@ use filter::Failure;
 
 use column::Column;
 use dates::Dates;
+use reads::Reads;
 use result::{Origins, write_csv, write_json};
 use usage::Query;
 
@@ -48,9 +51,12 @@ fn main() -> ExitCode {
             }
             let mut dates = Dates::new(parameters.text("dates"))?;
             let inputs = inputs::read(parameters, input, &words)?;
+            let schema: Vec<_> =
+                inputs.iter().map(|files| (&*files.table, tables::column_names(files))).collect();
+            let reads = Reads::of(query, &schema);
             let mut columns = Vec::new();
             for files in &inputs {
-                columns.extend(tables::load(&connection, files, &words, &mut dates)?);
+                columns.extend(tables::load(&connection, files, &words, &reads, &mut dates)?);
             }
             date_checks::check(&words, &columns, &dates)?;
             date_functions::register(&connection, &dates, &words).map_err(Failure::input)?;

@@ -11,10 +11,13 @@ use filter::Failure;
 use crate::column::{Column, Storage, compare_spelled};
 use crate::dates::Dates;
 use crate::inputs::Files;
+use crate::reads::Reads;
 use crate::usage::Query;
 
 /// SQLite's.
 const COLUMNS_MAX: usize = 2000;
+/// Of one insert. Starting a statement costs more than storing a row.
+const VALUES_MAX: usize = 128;
 /// The views select by this name of the row's number, so no column may have it.
 const ROW_NUMBER: &str = "_rowid_";
 
@@ -22,6 +25,7 @@ pub fn load<'a>(
     connection: &Connection,
     Files { table, contents: files, names: file_names }: &'a Files,
     query: &Query,
+    reads: &Reads,
     dates: &mut Dates,
 ) -> Result<Vec<Column<'a>>, Failure> {
     let mut all = Columns::default();
@@ -39,9 +43,13 @@ pub fn load<'a>(
         places.iter().enumerate().for_each(|(at, place)| parts[*place].push((file, at)));
     }
     let names = distinct(all.names.iter().map(String::as_str)).into_iter().zip(&all.names);
-    let columns = names.zip(parts).map(|((name, in_file), parts)| {
+    let columns = names.zip(parts).zip(1..).map(|(((name, in_file), parts), place)| {
         let uses = [query.uses(&name), query.uses(in_file)].concat();
+        if uses.is_empty() && !reads.has(table, &name) {
+            return Ok(Column::unread(table, name));
+        }
         Column::new(table, name, parts, &uses, query)?
+            .check_amount_order(place, query)?
             .with_dates(dates, &uses, query)?
             .check_date_bounds(dates, query)
     });
@@ -58,6 +66,15 @@ pub fn load<'a>(
         insert(connection, table, number, file, name, &own).map_err(Failure::input)?;
     }
     Ok(columns)
+}
+
+/// The names that `load` gives the columns of the files.
+pub fn column_names(files: &Files) -> Vec<String> {
+    let mut all = Columns::default();
+    for file in &files.contents {
+        places_of(file, &mut all);
+    }
+    distinct(all.names.iter().map(String::as_str))
 }
 
 /// SQL does not tell `amount` from `Amount`, so a name joins an earlier file's column in any letter case.
@@ -107,25 +124,35 @@ fn insert<'a>(
     file_name: Option<&'a str>,
     columns: &[&Column<'a>],
 ) -> rusqlite::Result<()> {
-    let mut stored: Vec<String> = columns.iter().map(|column| quoted(&column.name)).collect();
-    let shown = stored.iter().zip(distinct(file.names.iter().map(String::as_str)));
+    let read: Vec<_> = columns.iter().enumerate().filter(|(_, column)| column.is_read()).collect();
+    let mut stored: Vec<String> = read.iter().map(|(_, column)| quoted(&column.name)).collect();
+    let shown = columns.iter().zip(distinct(file.names.iter().map(String::as_str)));
     let mut shown: Vec<String> =
-        shown.map(|(stored, name)| format!("{stored} as {}", quoted(&name))).collect();
+        shown.map(|(column, name)| format!("{} as {}", quoted(&column.name), quoted(&name))).collect();
     if file_name.is_some() {
         stored.push("filename".into());
         shown.push("filename".into());
     }
-    let (values, select) = match stored.len() {
-        0 => ("default values".into(), "*".into()),
-        count => {
-            (format!("({}) values ({})", stored.join(", "), vec!["?"; count].join(", ")), shown.join(", "))
-        }
+    let select = if shown.is_empty() { "*".into() } else { shown.join(", ") };
+    // A row without cells only gets its number.
+    let (names, row) = match stored.len() {
+        0 => (ROW_NUMBER.into(), "(null)".into()),
+        count => (stored.join(", "), format!("({})", vec!["?"; count].join(", "))),
     };
     connection.execute_batch("begin")?;
-    let mut statement = connection.prepare(&format!("insert into {} {values}", quoted(table)))?;
-    for row in 0..file.height() {
-        let cells = columns.iter().enumerate().map(|(at, column)| column.stored(file.cell(row, at)));
-        statement.execute(params_from_iter(cells.chain(file_name.map(Into::into))))?;
+    let mut done = 0;
+    for rows in [(VALUES_MAX / stored.len().max(1)).max(1), 1] {
+        let values = vec![&*row; rows].join(", ");
+        let mut statement =
+            connection.prepare(&format!("insert into {}({names}) values {values}", quoted(table)))?;
+        while done + rows <= file.height() {
+            let cells = (done..done + rows).flat_map(|row| {
+                let cells = read.iter().map(move |(at, column)| column.stored(file.cell(row, *at)));
+                cells.chain(file_name.map(Into::into))
+            });
+            statement.execute(params_from_iter(cells))?;
+            done += rows;
+        }
     }
     connection.execute_batch("commit")?;
     if table != "input" {

@@ -81,6 +81,8 @@ impl Header {
             let is_padded = width > wanted && row.fields().skip(wanted).all(<[u8]>::is_empty);
             let advice = if is_padded {
                 "tidy=true drops empty fields at the end"
+            } else if width < wanted {
+                "fill=true takes the missing fields for empty ones at the end of the row"
             } else if wanted == 1 {
                 "delimiter=semicolon reads one column with decimal commas, and header=false gives arrays of any length"
             } else {

@@ -121,6 +121,9 @@ impl<'a, R: Read> CsvFile<'a, R> {
                 if options.tidy {
                     row.narrow(header.names.len());
                 }
+                if options.fill && !row.is_blank() {
+                    row.widen(header.names.len());
+                }
                 if !header.admits(&row, options, &mut notes)? {
                     continue;
                 }

@@ -2,8 +2,19 @@
 
 use filter::{Failure, Parameters};
 
-pub const NAMES: &[&str] =
-    &["delimiter", "header", "types", "encoding", "skip", "decimal", "quotes", "tidy", "repeats", "unguard"];
+pub const NAMES: &[&str] = &[
+    "delimiter",
+    "header",
+    "types",
+    "encoding",
+    "skip",
+    "decimal",
+    "quotes",
+    "tidy",
+    "repeats",
+    "unguard",
+    "fill",
+];
 
 /// Names for characters that are awkward to type in a path.
 const DELIMITERS: [(&str, u8); 5] =
@@ -20,6 +31,7 @@ pub struct Options {
     pub tidy: bool,
     pub repeats: bool,
     pub unguard: bool,
+    pub fill: bool,
 }
 
 impl Options {
@@ -47,6 +59,7 @@ impl Options {
             tidy: parameters.flag("tidy")?,
             repeats: parameters.flag("repeats")?,
             unguard: parameters.flag_or("unguard", true)?,
+            fill: parameters.flag("fill")?,
         })
     }
 }

@@ -95,6 +95,11 @@ impl Row {
         self.bytes[mark..] == header.bytes && self.fields().skip(1).eq(header.fields().skip(1))
     }
 
+    /// Adds empty fields at the end, up to that width.
+    pub(super) fn widen(&mut self, width: usize) {
+        self.ends.resize(width.max(self.width()), self.bytes.len());
+    }
+
     /// Drops empty fields at the end, down to that width.
     pub fn narrow(&mut self, width: usize) {
         while self.width() > width && matches!(self.ends[..], [.., before, last] if before == last) {

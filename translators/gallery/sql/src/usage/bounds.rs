@@ -34,6 +34,52 @@ impl Query {
         self.mentions(column).any(|at| self.is_argument(at) && ["min", "max"].contains(&self.context(at).1))
     }
 
+    /// Whether it sorts by the column itself, compares it by order, or asks for its least or greatest value.
+    /// `place` is the column's number in `select *`, from 1.
+    pub fn orders(&self, column: &str, place: usize) -> bool {
+        let names = self.names_of(column);
+        // `order by` means a column of the result before one of the table.
+        let is_hidden = (0..self.tokens.len()).any(|at| {
+            self.is_named(at, &names) && self.before(at) == "as" && !self.is_named(at.wrapping_sub(2), &names)
+        });
+        let is_selected = |number: usize| match self.selected(1) {
+            Some(first) if self.at(first) == "*" => number == place,
+            _ => self.selected(number).is_some_and(|at| self.is_named(at, &names) && self.is_whole_side(at)),
+        };
+        let is_sorted = (0..self.tokens.len()).filter(|at| self.is_sort_key(*at)).any(|at| {
+            self.at(at).parse().map_or(!is_hidden && self.is_named(at, &names), |number| {
+                self.is_flat() && is_selected(number)
+            })
+        });
+        let is_compared = |at: usize| {
+            self.is_whole_side(at)
+                && (ORDERINGS.contains(&self.before(at)) || ORDERINGS.contains(&self.at(at + 1)))
+        };
+        is_sorted || self.takes_extreme(column) || !is_hidden && self.mentions(column).any(is_compared)
+    }
+
+    /// Where that column of the outermost `select` begins.
+    fn selected(&self, number: usize) -> Option<usize> {
+        let is_start = |at: &usize| {
+            self.starts_item(*at) && self.context(*at) == (0, "select") && self.at(*at) != "distinct"
+        };
+        (1..self.tokens.len()).filter(is_start).nth(number.checked_sub(1)?)
+    }
+
+    fn is_sort_key(&self, at: usize) -> bool {
+        let clause = self.context(at).0;
+        self.starts_item(at)
+            && self.is_whole_side(at)
+            && self.at(clause) == "by"
+            && self.before(clause) == "order"
+    }
+
+    /// Whether no operator takes the token as its operand.
+    fn is_whole_side(&self, at: usize) -> bool {
+        let operators = ["+", "-", "*", "/", "%", "||", "->", "->>", "=", "is", "like", "in", "collate"];
+        !operators.contains(&self.before(at)) && !operators.contains(&self.at(at + 1))
+    }
+
     /// Whether it compares that string by order.
     pub fn ranks(&self, string: &str) -> bool {
         self.tokens.iter().enumerate().any(|(at, token)| {
