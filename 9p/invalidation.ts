@@ -84,6 +84,10 @@ export interface CachingContext extends RequestContext {
 
 export interface FirstRead {
   readonly into: Uint8Array;
+  /** Also asks for the attributes of the open file, where an open may change them. */
+  readonly asksForAttr?: boolean;
+  /** Set by the server if it has asked. Its value is undefined if the answer may be from before the open. */
+  attr?: Promise<Attr | undefined>;
   /** Set by the server if it has sent the read. Its value is undefined if that has failed. */
   bytes?: Promise<Uint8Array | undefined>;
   /** Set once they are there. */

@@ -5,6 +5,9 @@ import type { RequestContext, User } from "./file_server.ts";
 import type { Request } from "./request.ts";
 import type { LateRead } from "./late_read.ts";
 
+/** The error for a read that was pipelined behind an unfinished open. It is not logged, because the client reads again. */
+export const NOT_OPEN_YET = new NineError("EBADF", "A read on a fid that is not open yet: wait for the open");
+
 /** A fid's use beyond naming a file. */
 export type Use =
   | { kind: "idle" }
@@ -81,6 +84,7 @@ export class Fid {
   opened(wanted: "read" | "write"): OpenUse {
     const use = this.use;
     if (use.kind !== "open") {
+      if (wanted === "read" && this.pending.size > 0) throw NOT_OPEN_YET;
       throw new NineError("EBADF", `A ${wanted} on a fid that is not open: open it first`);
     }
     if (wanted === "read" ? !canRead(use.flags) : !canWrite(use.flags)) {

@@ -17,7 +17,7 @@ import {
 import type { Reader } from "../wire/reader.ts";
 import type { GateQueue, Job } from "./accounts.ts";
 import type { Engine } from "./engine.ts";
-import { Fid } from "./fid.ts";
+import { Fid, NOT_OPEN_YET } from "./fid.ts";
 import type { FileServer, MaybePromise, User } from "./file_server.ts";
 import { fidOf, GatedRequest } from "./gated_request.ts";
 import { HARMLESS } from "./harmless.ts";
@@ -352,7 +352,7 @@ export class Session {
     // The client has gone or clunked the fid, so the interruption is expected and not logged.
     if (request.dropped && errno === Errno.EINTR) return;
     const reply = request.dropped ? undefined : { session: this, number: ++this.#errorReplies };
-    if (thrown !== NOT_WALKED && thrown !== NOT_MET) {
+    if (thrown !== NOT_WALKED && thrown !== NOT_OPEN_YET && thrown !== NOT_MET) {
       this.engine.report({
         reply,
         user: request.user,

@@ -11,7 +11,7 @@ import {
 } from "../../9p/mod.ts";
 import { looksStored } from "../../9p/leases/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
-import { isMadeUp, KernelCache } from "./kernel_cache.ts";
+import { isMadeUp, isResult, KernelCache } from "./kernel_cache.ts";
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
 import { abi, Opcode } from "./kernel/abi.ts";
 import type { Device } from "./kernel/device.ts";
@@ -38,6 +38,11 @@ const BLOCK_BYTES = 128 * 1024;
 /** A file may be replaced between the walk and the getattr. */
 const LOOKUP_RETRIES = 5;
 const RETRYING_MAX = 4096;
+/**
+ * The kernel may keep the attributes of a result for the rest of the call that looked it up, and for an fstat(2) after an
+ * open. It does not keep the name, so each use of a path still gets fresh ones.
+ */
+const RESULT_LEASE_NSEC = 100_000_000;
 
 /** The state of one mount, and the steps that its operations share. */
 export class FileSystem {
@@ -177,8 +182,9 @@ export class FileSystem {
     return (out) => {
       this.lengths.told(inode, inode.attr.size);
       const { name, attr } = this.cache.lease(inode, epoch);
+      const attr_valid_nsec = this.isNode && isResult(inode.attr) ? RESULT_LEASE_NSEC : 0;
       this.putAttr(
-        out.put(abi.entry_out, { nodeid: inode.id, entry_valid: name, attr_valid: attr }),
+        out.put(abi.entry_out, { nodeid: inode.id, entry_valid: name, attr_valid: attr, attr_valid_nsec }),
         inode.attr,
         inode,
       );

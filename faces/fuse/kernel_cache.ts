@@ -296,6 +296,11 @@ export function isMadeUp(attr: Attr): boolean {
   return isStream(attr) || isComputed && qid.path < STORED_PATH_MIN;
 }
 
+/** Whether it is a computed file with a known version and length, which nobody can write to. */
+export function isResult(attr: Attr): boolean {
+  return isMadeUp(attr) && attr.qid.version !== 0 && !(attr.mode & 0o222);
+}
+
 export function isUnchanged(a: Attr, b: Attr): boolean {
   return a.qid.version === b.qid.version && a.size === b.size && a.mtimeSec === b.mtimeSec &&
     a.mtimeNsec === b.mtimeNsec && a.ctimeSec === b.ctimeSec && a.ctimeNsec === b.ctimeNsec;

@@ -45,6 +45,20 @@ export async function cloneFor(
   }
 }
 
+/** Asks for the attributes behind an open that has just been sent. Undefined if the server may have given them before it. */
+export async function attrAfter(
+  opening: Promise<unknown>,
+  file: RemoteFile,
+  signal: AbortSignal,
+): Promise<Attr | undefined> {
+  const { client } = file;
+  const { overtaken } = client;
+  const asking = file.getattr(signal).catch(nothing);
+  // The opener reports a failure.
+  const isInOrder = await opening.then(() => client.overtaken === overtaken, () => false);
+  return isInOrder ? await asking : undefined;
+}
+
 /**
  * Waits for a change in a directory that has just been sent. Behind it, asks for the directory's attributes, which go to
  * `call.seen`, and for the new `name`. Answers are dropped where the server may have given them before the change was done.

@@ -29,7 +29,7 @@ import {
 import { ignoreErrno } from "../../os/mod.ts";
 import { AppendingHandles } from "./appending_handles.ts";
 import { removeByName, renameByName } from "./by_name.ts";
-import { afterChange, cloneFor, type Walked, walkWithAttr } from "./chained.ts";
+import { afterChange, attrAfter, cloneFor, type Walked, walkWithAttr } from "./chained.ts";
 import { newFile } from "./creation.ts";
 import type { Handle } from "./handle.ts";
 import { type Connect, Link, type LinkOptions } from "./link.ts";
@@ -238,6 +238,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
             (count) => firstRead.arrived = firstRead.into.subarray(0, count),
             () => undefined,
           );
+          if (firstRead.asksForAttr) firstRead.attr = attrAfter(opening, clone, signal);
         }
         return opening;
       }

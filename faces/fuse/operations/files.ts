@@ -73,6 +73,10 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
     }
     const isUnchanged = cache.revalidate(file.inode, attr);
+    if (file.fixed && !hadPages && small?.push(fs, file, attr)) {
+      file.isDirect = false;
+      return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags: Fopen.KEEP_CACHE });
+    }
     // Without KEEP_CACHE, since the inode may have pages of an earlier result.
     if (needsPageCache(fs, file)) return (out) => out.put(abi.open_out, { fh: files.add(file) });
     if (isStored && file.flags === O.RDONLY && fs.kernel.mapsDirectFiles) {
@@ -169,7 +173,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       try {
         if (named.status === "rejected") throw named.reason;
         if (wanted.open_flags & Fuse.OPEN_KILL_SUIDGID) await dropSetid(fs, inode, file, request);
-        const known = (early.status === "fulfilled" && early.value) || request.seen?.get(node);
+        const known = (early.status === "fulfilled" && early.value) || request.seen?.get(node) ||
+          await small?.read.attr;
         const attr = known && isSameFile(inode.attr, known) ? known : await fs.getattr(inode, file, request);
         const mayBeSpecial = flags === O.RDONLY ? isMadeUp(attr) : canRead(flags) && isStream(attr);
         if (fs.isNode && mayBeSpecial) await prepareMadeUp(fs, file, attr, request);

@@ -2,7 +2,7 @@
 import { type Attr, type CachingContext, O } from "../../../9p/mod.ts";
 import type { FileSystem } from "../file_system.ts";
 import type { Inode } from "../inodes.ts";
-import { isMadeUp, isUnchanged } from "../kernel_cache.ts";
+import { isMadeUp, isResult, isUnchanged } from "../kernel_cache.ts";
 import type { OpenFile } from "../open_file.ts";
 
 const BYTES_MAX = 64 * 1024;
@@ -15,14 +15,16 @@ export class SmallFile {
   private constructor({ attr, writes }: Inode) {
     this.#attr = attr;
     this.#writes = writes;
-    this.read = { into: new Uint8Array(attr.size) };
+    this.read = { into: new Uint8Array(attr.size), asksForAttr: isResult(attr) };
   }
 
   /** Undefined unless this open may be read behind. The node must report changes, and a read must not wait for a borrow. */
   static at(fs: FileSystem, inode: Inode, flags: number): SmallFile | undefined {
     const { attr, mayHavePages, opens, dentries } = inode;
     if (flags !== O.RDONLY || mayHavePages || opens.length > 0 || fs.isBorrowed) return undefined;
-    if (attr.size === 0 || attr.size > BYTES_MAX || isMadeUp(attr)) return undefined;
+    if (attr.size === 0 || attr.size > BYTES_MAX) return undefined;
+    // An open result never changes.
+    if (isMadeUp(attr)) return fs.isNode && isResult(attr) ? new SmallFile(inode) : undefined;
     const dir = dentries.at(-1)?.dir;
     return dir && fs.cache.watchedSec(dir) > 0 ? new SmallFile(inode) : undefined;
   }

@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -55,6 +56,25 @@ class MadeUp(unittest.TestCase):
         for pages, text in mappings:
             with pages:
                 self.assertEqual(pages[:], text)
+
+    def test_a_finished_result_never_hides_the_next_one(self):
+        Path("sorted.fn").write_text("from: input\npipe: sort\n")
+        for text in b"first\n", b"other\n", b"a longer one\n", b"s\n":
+            Path("input").write_bytes(text)
+            # From the second open on, the result is finished, and the kernel keeps its attributes and pages.
+            for _ in range(3):
+                with open("sorted", "rb", buffering=0) as file:
+                    self.assertEqual((os.fstat(file.fileno()).st_size, file.read()), (len(text), text))
+                self.assertEqual(os.stat("sorted").st_size, len(text))
+
+    def test_members_of_an_archive_follow_it_and_log_no_error(self):
+        view = MOUNT / "x/zip" / Path.cwd().relative_to(MOUNT) / "a.zip"
+        for text in b"first", b"other", b"a longer one":
+            with zipfile.ZipFile("a.zip", "w", zipfile.ZIP_DEFLATED) as archive:
+                for name in "abc":
+                    archive.writestr(name, text)
+            self.assertEqual([(view / name).read_bytes() for name in "abca"], [text] * 4)
+        self.assertNotIn("is not open", (MOUNT / "log/errors").read_text())
 
     def test_concurrent_readers_get_the_whole_of_each_new_result(self):
         Path("sorted.fn").write_text("from: input\npipe: sort\n")
