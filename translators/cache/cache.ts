@@ -166,7 +166,7 @@ export class ResultCache {
   }
 
   /** A spool for a run's output, in case it is long. `inputBytes` is the uncached disk space of its inputs. */
-  spool(user: string, inputBytes = 0): Spool {
+  spool(user: string, inputBytes: () => number = () => 0): Spool {
     const path = join(this.folder, `tmp.${Deno.pid}.${++this.#spools}`);
     return new Spool(path, user, this.#beside, inputBytes, (bytes) => this.takeRoom(bytes));
   }

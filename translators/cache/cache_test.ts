@@ -291,9 +291,9 @@ Deno.test("ResultCache has no room for another long output of a user with too mu
     );
     second.spool.discard();
     // Its inputs are no reason to end a run, and no more than that.
-    const behind = cache.spool("ann", 10_000);
+    const behind = cache.spool("ann", () => 10_000);
     ok(behind.grow(600));
-    strictEqual(cache.spool("ann", 10_000).grow(1), false);
+    strictEqual(cache.spool("ann", () => 10_000).grow(1), false);
     behind.discard();
     ok(begun("bob", 499).isAllowed);
     ok(begun("carol", 1).isAllowed);

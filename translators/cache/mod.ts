@@ -5,7 +5,7 @@
  */
 export { type CacheOptions, ResultCache } from "./cache.ts";
 export { Result } from "./result.ts";
-export { sealOf } from "./result_file.ts";
+export { GrowingHash } from "./growing_hash.ts";
 export type { Spool } from "./spool.ts";
 export { fitNotes, notesOf } from "./notes.ts";
 export { ABOUT, type About } from "./trailer.ts";

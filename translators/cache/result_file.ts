@@ -4,11 +4,8 @@ import { dirname } from "node:path";
 import { removeQuietly } from "../../os/mod.ts";
 import type { Result } from "./result.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { Slice } from "../../lib/async/turns.ts";
+import { GrowingHash } from "./growing_hash.ts";
 import { type About, decodeTrailer, encodeTrailer, TRAILER_BYTES_MAX } from "./trailer.ts";
-
-/** Read and hashed at once. */
-const PIECE_BYTES = 256 * 1024;
 
 /** Reads the trailer of a result file; undefined if the file is incomplete. */
 export function aboutOf(path: string): About | undefined {
@@ -32,30 +29,8 @@ export function readResult(path: string, { size, hash }: About): Uint8Array | un
 
 /** Whether the output in the file is whole. */
 export async function isWhole(path: string, { size, hash }: About): Promise<boolean> {
-  const found = await sealOf(path, size).catch(() => undefined);
-  return found?.hash === hash && found.size === size;
-}
-
-/** Hash and size of the file, or of its first bytes: read in pieces, between which others have their turn. */
-export async function sealOf(path: string, bytesMax = Infinity): Promise<Pick<About, "hash" | "size">> {
-  const fd = openSync(path, "r");
-  try {
-    const digest = createHash("sha256");
-    const piece = new Uint8Array(PIECE_BYTES);
-    const slice = new Slice();
-    let size = 0;
-    while (size < bytesMax) {
-      const count = readSync(fd, piece, 0, Math.min(PIECE_BYTES, bytesMax - size), size);
-      if (count === 0) break;
-      digest.update(piece.subarray(0, count));
-      size += count;
-      const turn = slice.yieldIfDue();
-      if (turn) await turn;
-    }
-    return { hash: digest.digest("hex"), size };
-  } finally {
-    closeSync(fd);
-  }
+  using growing = new GrowingHash(path);
+  return await growing.finish(size).then((found) => found === hash, () => false);
 }
 
 /**

@@ -15,13 +15,17 @@ export class Spool {
     readonly path: string,
     readonly user: string,
     readonly room: RoomBeside,
-    readonly inputBytes: number,
+    readonly inputBytes: () => number,
     readonly takeDisk: (bytes: number) => NineError | undefined,
   ) {}
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** Records the file's new size. False if it is new and the user is over quota, or if the disk is full. */
   grow(bytes: number): boolean {
-    if (this.#bytes === 0) this.refusal = this.room.refusal(this.user, this.inputBytes);
+    if (this.#bytes === 0) this.refusal = this.room.refusal(this.user, this.inputBytes());
     if (bytes > this.#bytes) this.refusal ??= this.takeDisk(bytes - this.#bytes);
     this.room.take(this.user, bytes - this.#bytes);
     this.#bytes = bytes;

@@ -5,7 +5,7 @@ import { z } from "zod";
  * that it can be written before the metadata is known.
  */
 const MAGIC = new TextEncoder().encode("lux9");
-export const TRAILER_BYTES_MAX = 4096;
+export const TRAILER_BYTES_MAX = 8192;
 const FOOT_BYTES = 8;
 
 export const ABOUT = z.strictObject({
@@ -18,6 +18,12 @@ export const ABOUT = z.strictObject({
   memoryBytes: z.number().nonnegative(),
   /** The module's standard error. */
   notes: z.string().optional(),
+  /** The part of it that came before the output was long. It counts if the next stage does not read the output to its end. */
+  firstNotes: z.string().optional(),
+  /** The module has not read its input to the end. */
+  hasStoppedEarly: z.literal(true).optional(),
+  /** The stages before it were cancelled. Its notes then include theirs, and each names its module. */
+  hasAllNotes: z.literal(true).optional(),
   /** The run has asked for this, so the result is kept for its own build at most. */
   asked: z.enum(["the date", "secure random bytes"]).optional(),
   /** The other node that made it. Costs and notes are then those of the whole pipeline, and each note names its module. */

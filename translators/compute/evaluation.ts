@@ -4,6 +4,7 @@ import { NineError } from "../../os/mod.ts";
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { type Input, UNWANTED } from "./inputs/input.ts";
 import { versionOf } from "./key.ts";
+import { notesOfStages } from "./runs/stage_notes.ts";
 import type { SharedRun } from "./runs/shared_run.ts";
 
 /** One module's part in a result. */
@@ -17,6 +18,8 @@ export interface StageReport {
   from: "cache" | "run" | "running" | "waiting";
   key: string;
   about?: About;
+  /** See `About`. It is for a stage that has no result. */
+  firstNotes?: string;
 }
 
 export interface InputReport {
@@ -68,10 +71,7 @@ export class Evaluation {
 
   /** Lines `MODULE: NOTE` from the standard error of the modules that have ended, those of computed inputs first. */
   get notes(): string[] {
-    const own = this.stages.flatMap(({ name, about }) =>
-      about?.notes?.split("\n").map((line) => about.node ? line : `${name}: ${line}`) ?? []
-    );
-    return [...this.#inputNotes, ...own];
+    return [...this.#inputNotes, ...notesOfStages(this.stages)];
   }
 
   /** Whether a module, here or for an input, has asked for the date or for secure random bytes. */

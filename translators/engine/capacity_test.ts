@@ -5,9 +5,13 @@ import { capacityOf } from "./capacity.ts";
 const MIB = 1024 ** 2;
 
 Deno.test("capacityOf goes by the scarcer of cores and memory", () => {
-  assert.deepEqual(capacityOf(4, 900 * MIB), { runsMax: 1, compilersMax: 1, runBytesMax: 450 * MIB });
-  assert.deepEqual(capacityOf(64, 4096 * MIB), { runsMax: 4, compilersMax: 4, runBytesMax: 2048 * MIB });
-  assert.deepEqual(capacityOf(8, 32768 * MIB), { runsMax: 7, compilersMax: 4, runBytesMax: 16384 * MIB });
+  const figures = (cores: number, mib: number) => Object.values(capacityOf(cores, mib * MIB));
+  // Runs, fed runs, compilers, and the memory of a run.
+  assert.deepEqual(figures(4, 900), [1, 0, 1, 450 * MIB]);
+  assert.deepEqual(figures(64, 4096), [4, 0, 4, 2048 * MIB]);
+  assert.deepEqual(figures(8, 32768), [7, 4, 4, 16384 * MIB]);
+  assert.deepEqual(figures(2, 4096), [2, 2, 1, 2048 * MIB]);
+  assert.deepEqual(figures(1, 4096), [1, 3, 1, 2048 * MIB]);
 });
 
 engineTest({

@@ -6,4 +6,13 @@
 export { WasmEngine } from "./wasm_engine.ts";
 export { failedResult, failure } from "./failure.ts";
 export { findLibrary, WASMTIME_VERSION } from "../wasmtime/mod.ts";
-export type { CallerTerms, FailureReason, Preopen, RunRequest, RunResult, Stdin } from "./run.ts";
+export type {
+  Asked,
+  CallerTerms,
+  FailureReason,
+  Preopen,
+  RunRequest,
+  RunResult,
+  SoFar,
+  Stdin,
+} from "./run.ts";

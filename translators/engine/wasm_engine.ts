@@ -36,7 +36,7 @@ export interface WasmEngineOptions
   readonly folderBytesMax?: number;
   /** Of a .wasm. */
   readonly moduleBytesMax?: number;
-  /** Runs at one time. */
+  /** Runs at one time, fed ones included. */
   readonly workersMax?: number;
   /** Runs of one caller, and of all, that may wait. */
   readonly callerQueueMax?: number;
@@ -182,7 +182,8 @@ export class WasmEngine {
           }
           if (!outcome.failure) this.#scripts.ranByItself(request.module);
           const result = withMemoryAdvice(resultOf(outcome, request), memoryAdvice);
-          if (inputError === undefined) return result;
+          // The guest may have ended before it got to the piece that was read ahead.
+          if (inputError === undefined || outcome.failure?.reason !== "input") return result;
           return { ...result, failure: inputFailure(inputError) };
         } finally {
           pin.release();
@@ -237,6 +238,9 @@ export class WasmEngine {
         engines,
         clockwork,
         workersMax,
+        fedRunsMax: this.#options.workersMax === undefined
+          ? runsThatFit(workersMax + this.#capacity.fedRunsMax) - workersMax
+          : 0,
         terms,
         queue: { callerMax: callerQueueMax ?? 64, totalMax: queueMax ?? 1024 },
         program: workerProgram ?? new URL("./guest/worker.ts", import.meta.url),

@@ -3,13 +3,12 @@ import { createHash } from "node:crypto";
 import { basename } from "node:path";
 import { keyOf } from "../../../translators/compute/key.ts";
 import { asksForNames } from "../../../translators/compute/runs/labels.ts";
+import { needsSeed } from "../../../translators/compute/runs/needs_seed.ts";
 import type { RunRequest } from "../../../translators/engine/mod.ts";
-import { galleryFolder } from "../../../translators/gallery/mod.ts";
 import { hasRealClock, type Module } from "../../../translators/library/mod.ts";
 import { isPythonModule, isScriptModule } from "../../../translators/script/mod.ts";
 import { HashedInput } from "./hashed_input.ts";
-import { isGalleryName } from "./local_modules.ts";
-import { type ModuleFiles, WASM } from "./module_files.ts";
+import type { ModuleFiles } from "./module_files.ts";
 
 export interface LocalStage {
   readonly module: ModuleFiles;
@@ -27,7 +26,7 @@ export function asOnNode(request: RunRequest, stage: LocalStage): RunRequest {
   const { file } = stage;
   const hasName = file !== undefined && asksForNames(stage);
   const env = hasName ? [["LUX9_NAMES", JSON.stringify([basename(file)])] as const] : undefined;
-  if (request.stdin.kind !== "stream" || !mayBeRandom(stage)) return { ...request, env };
+  if (request.stdin.kind !== "stream" || !needsSeed(stage.module, stage.argv)) return { ...request, env };
 
   function seedFor(inputHash: string | undefined): Uint8Array {
     if (inputHash === undefined) {
@@ -60,12 +59,6 @@ export function asInstalled(
   const isScript = isScriptModule(module.bytes) || isPythonModule(module.bytes) || undefined;
   const facts = { isScript, hasRealClock: hasRealClock(module.bytes, module.manifest) || undefined };
   return { module: { ...module, ...facts, size: module.bytes.length, grants: [] }, argv };
-}
-
-/** Most built-in modules draw random numbers only for hash tables, and so need not wait for their input. */
-function mayBeRandom({ module: { name, path }, argv }: LocalStage): boolean {
-  const isBuiltIn = isGalleryName(name) && path === `${galleryFolder(name)}/${WASM}`;
-  return !isBuiltIn || name === "js" || name === "sql" && argv.some((arg) => /random/i.test(arg));
 }
 
 async function hashOfFile(path: string): Promise<string> {

@@ -13,6 +13,7 @@ import { hasRealClock } from "../../../translators/library/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import { furtherOf } from "../../../translators/compute/runs/labels.ts";
+import { GUEST_FAILURES } from "../../../translators/compute/runs/module_failure.ts";
 import {
   type FurtherFile,
   labelled,
@@ -115,8 +116,8 @@ export async function runPipeline(steps: readonly Step[], options: PipelineOptio
           inlineBytesMax: 0,
           spool: files[i].path,
           onProgress: (bytes) => files[i].grew(bytes),
-          // jq answers the good rows and then fails for the bad ones.
-          survivesExitCode: i === steps.length - 1,
+          // jq answers the good rows and then fails for the bad ones. An earlier stage may fail behind all that the next one reads.
+          survives: i === steps.length - 1 ? ["exit code"] : GUEST_FAILURES,
         },
         timeMs: options.timeMs,
         signal: aborters[i].signal,

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { type MaybePromise, NineError, type RequestContext, then } from "../../../9p/mod.ts";
-import type { Result } from "../../cache/mod.ts";
+import type { About, Result } from "../../cache/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { versionOf } from "../key.ts";
@@ -45,6 +45,28 @@ export interface Input {
   close(): void;
 }
 
+/** The output of a stage that is still running, or has failed, as the input of the next one. */
+export interface GrowingInput extends Pick<Input, "read" | "verify" | "close"> {
+  /** Stands for the hash in a key, and identifies the whole pipeline up to here. */
+  readonly name: string;
+  /** The whole output's, once the stage has succeeded. */
+  readonly hash: string | undefined;
+  /** The stage's error, once it has failed. */
+  readonly failure: unknown;
+  /** Set if the bytes so far may depend on this. */
+  readonly asked: About["asked"];
+  /** A stage on the way has granted files, so its output is not determined by its key. */
+  readonly hasGrants: boolean;
+  /** A stage on the way could give another reader other bytes. */
+  readonly mayVary: boolean;
+  /** The disk space that the stages on the way take outside the cache. */
+  readonly besideBytes: number;
+  /** The notes of the stages on the way, for a reader that stops early. */
+  readonly notes: readonly string[];
+  /** Waits for the stage's end. Throws its failure. */
+  wholeHash(): Promise<string>;
+}
+
 /** Enough of an input to find a result in the cache. */
 export type InputName = Pick<Input, "hash" | "origin" | "size"> & { readonly path?: string };
 
@@ -74,6 +96,8 @@ export class Inputs {
   /** Whether their run may go to another node even if they are here. */
   isSpread = false;
   labels: Labels | undefined;
+  /** Takes the place of the list for a stage that has begun before the previous one has ended. */
+  feed: GrowingInput | undefined;
   /** The owners of the inputs in the list, if this is only a selection of theirs. */
   #owners: readonly Inputs[] | undefined;
 
@@ -101,6 +125,15 @@ export class Inputs {
     this.asking?.removeEventListener("abort", this.#giveUp);
   }
 
+  /** Throws ESTALE if a file has changed under the run. */
+  async verify(): Promise<void> {
+    const slice = new Slice();
+    for (const input of this.feed ? [this.feed] : this.list) {
+      const waits = input.verify() ?? slice.yieldIfDue();
+      if (waits) await waits;
+    }
+  }
+
   hold(): void {
     this.#holders++;
   }
@@ -110,6 +143,7 @@ export class Inputs {
     if (this.#owners) return this.#owners.forEach((owner) => owner.release());
     this.opened();
     closeAll(this.list);
+    this.feed?.close();
     this.#aborter.abort(UNWANTED);
   }
 }

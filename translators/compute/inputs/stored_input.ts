@@ -95,7 +95,9 @@ class StoredInput implements Input {
   #isPinned = false;
   /** The file had changed so recently that another change might not show in its times. */
   #isRacy = false;
-  /** Hash of the bytes read so far, in order. Created lazily, as most inputs are short or already hashed. */
+  /** Any change of the file would show in its attributes. */
+  #hasTellingTimes = false;
+  /** Hash of the file up to the last byte read. It is made only where the file's times do not vouch for the bytes. */
   #hashRead: Hash | undefined;
   #readBytes = 0;
   #isInOrder = true;
@@ -152,6 +154,7 @@ class StoredInput implements Input {
     this.mtimeSec = attr.mtimeSec;
     this.readers = readersOfMode(attr.mode);
     this.#identity = identityOf(attr);
+    this.#hasTellingTimes = !isCoarse(attr) && racyMs(attr) === 0;
     const origin = this.origin = peers?.originOf(node, attr);
     if (seeks && attr.size > HASHED_BYTES_MAX) {
       this.#isRacy = this.#hasRacyTimes(attr);
@@ -241,14 +244,14 @@ class StoredInput implements Input {
     const wanted = into.subarray(0, Math.max(0, this.size - offset));
     if (this.#bytes) return readBytes(this.#bytes, offset, wanted);
     if (this.#options.seeks) return this.#readAt(offset, wanted);
-    return then(this.#readAt(offset, wanted), (count) => {
-      this.#seen(offset, wanted.subarray(0, count));
-      return count;
-    });
+    return then(
+      this.#readAt(offset, wanted),
+      (count) => then(this.#seen(offset, wanted.subarray(0, count)), () => count),
+    );
   }
 
-  /** Hashes the bytes that the run reads: a second reading might find other ones. */
-  #seen(offset: number, bytes: Uint8Array): void {
+  /** Once the file has changed, it hashes the bytes that the run reads: a second reading might find other ones. */
+  #seen(offset: number, bytes: Uint8Array): MaybePromise<void> {
     if (bytes.byteLength === 0) return;
     // A run that restarts after losing its Worker reads from the start again.
     if (offset === 0) {
@@ -257,20 +260,41 @@ class StoredInput implements Input {
       this.#isInOrder = true;
     }
     if (offset !== this.#readBytes) this.#isInOrder = false;
-    this.#hashRead ??= createHash("sha256");
-    this.#hashRead.update(bytes);
-    this.#readBytes += bytes.byteLength;
+    const add = (hash: Hash | undefined) => {
+      this.#hashRead = hash?.update(bytes);
+      this.#readBytes += bytes.byteLength;
+    };
+    if (this.#hashRead || !this.#isInOrder || this.#isSurelyUnchanged()) return add(this.#hashRead);
+    // The bytes so far were the right ones. Read again, they complete the hash that shows whether the rest is.
+    const hash = createHash("sha256");
+    return offset === 0 ? add(hash) : this.#hashRange(hash, 0, offset).then(add);
   }
 
+  /** A server that does not answer at once would take longer for each look than the hash does. */
+  #isSurelyUnchanged(): boolean {
+    if (!this.#hasTellingTimes) return false;
+    const attr = this.#look();
+    if (!(attr instanceof Promise)) return identityOf(attr) === this.#identity;
+    attr.catch(() => {/* The hash decides. */});
+    return this.#hasTellingTimes = false;
+  }
+
+  /** It may be called while the run goes on reading. */
   verify(): MaybePromise<void> {
     if (this.#isPinned) return;
     if (this.#bytes) return this.#compare(createHash("sha256").update(this.#bytes).digest("hex"));
     const isInOrder = this.#isInOrder && !this.#options.seeks;
-    if (isInOrder && this.#readBytes === this.size) return this.#compare(this.#digestRead());
+    const readBytes = this.#readBytes;
+    const hash = this.#hashRead?.copy();
+    // The file was unchanged after each read.
+    if (isInOrder && !hash && readBytes > 0) return;
+    if (isInOrder && hash && readBytes === this.size) return this.#compare(hash.digest("hex"));
     return then(this.#look(), (attr): MaybePromise<void> => {
       if (identityOf(attr) === this.#identity && !this.#isRacy) return;
+      if (!isInOrder) return this.#compare("");
       // The run read a prefix: hash the rest to check it.
-      return isInOrder ? this.#hashOfRest().then((hash) => this.#compare(hash)) : this.#compare("");
+      return this.#hashRange(hash ?? createHash("sha256"), readBytes, this.size)
+        .then((whole) => this.#compare(whole.digest("hex")));
     });
   }
 
@@ -338,21 +362,18 @@ class StoredInput implements Input {
     return jobs.hash(this.#identity, this.#isRacy, file, call.signal);
   }
 
-  #digestRead(): string {
-    return (this.#hashRead?.copy() ?? createHash("sha256")).digest("hex");
-  }
-
-  /** Finishes the hash with the part of the file that the run did not read. */
-  async #hashOfRest(): Promise<string> {
+  async #hashRange(hash: Hash, start: number, end: number): Promise<Hash> {
     const { call } = this.#options;
     const piece = ioBuffer(Math.min(PIECE_BYTES, this.size));
-    for (;;) {
+    for (let at = start; at < end;) {
       await turns.next();
       call.signal.throwIfAborted();
-      const count = await this.read(this.#readBytes, piece);
-      if (this.#readBytes === this.size) return this.#digestRead();
-      if (count === 0) throw this.#shorter(this.#readBytes);
+      const count = await this.#readAt(at, piece.subarray(0, end - at));
+      if (count === 0) throw this.#shorter(at);
+      hash.update(piece.subarray(0, count));
+      at += count;
     }
+    return hash;
   }
 
   #shorter(at: number): NineError {

@@ -1,5 +1,18 @@
 import { NineError } from "../../../os/mod.ts";
+import type { FailureReason } from "../../engine/mod.ts";
 import type { Module } from "../../library/mod.ts";
+
+/** The failures that a guest brings about, at some point of its output. */
+export const GUEST_FAILURES: readonly FailureReason[] = [
+  "exit code",
+  "trap",
+  "fuel",
+  "deadline",
+  "memory",
+  "table",
+  "stack",
+  "output",
+];
 
 /** The input that made a module fail. */
 interface Culprit {

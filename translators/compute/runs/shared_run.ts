@@ -1,8 +1,14 @@
 import { closeSync, openSync, readSync } from "node:fs";
-import type { Result, Spool } from "../../cache/mod.ts";
+import { notesOf, type Result, type Spool } from "../../cache/mod.ts";
+import type { Asked, SoFar } from "../../engine/mod.ts";
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import { Askers } from "./askers.ts";
-import { UNWANTED } from "../inputs/input.ts";
+import { type Inputs, UNWANTED } from "../inputs/input.ts";
+
+/** Ends a run whose module has failed. The next stage may read the output up to there. */
+export class Unfinished {
+  constructor(readonly thrown: unknown, readonly output: Result) {}
+}
 
 /**
  * One run of a module, shared by all who want its result: it goes on as long as one of them holds it. What the module
@@ -10,12 +16,19 @@ import { UNWANTED } from "../inputs/input.ts";
  */
 export class SharedRun {
   readonly askers: Askers;
+  /** Its inputs, until it has verified them or has failed. */
+  inputs: Inputs | undefined;
+  /** The notes from before its output was long. Set when that has begun. */
+  firstNotes: string | undefined;
+  /** Set if the output so far may depend on this. */
+  asked: Asked | undefined;
   readonly #aborter = new AbortController();
   #holders = 0;
   #spoolFd = -1;
   #written = 0;
   #waiting = Promise.withResolvers<void>();
-  #result: Result | undefined;
+  /** Whole, unless the run has failed. */
+  #output: Result | undefined;
   #failure: { readonly thrown: unknown } | undefined;
 
   /**
@@ -27,20 +40,27 @@ export class SharedRun {
     begin: (
       signal: AbortSignal,
       askers: Askers,
-      onProgress: (bytes: number) => void,
+      onProgress: (bytes: number, soFar?: SoFar) => void,
     ) => Promise<Result>,
   ) {
     this.askers = new Askers(spool.user);
-    this.ended = this.#end(begin(this.#aborter.signal, this.askers, (bytes) => this.#progress(bytes)));
+    this.ended = this.#end(
+      begin(this.#aborter.signal, this.askers, (bytes, soFar) => this.#progress(bytes, soFar)),
+    );
   }
 
   async #end(running: Promise<Result>): Promise<void> {
     try {
-      const result = await running;
+      const ended = await running.catch((thrown) =>
+        thrown instanceof Unfinished ? thrown : Promise.reject(thrown)
+      );
+      const output = ended instanceof Unfinished ? ended.output : ended;
       // Held until the last reader leaves, so that reads in progress can continue.
-      result.hold();
-      this.#result = result;
-      if (this.#holders === 0) result.release();
+      output.hold();
+      this.#output = output;
+      this.asked ??= output.about.asked;
+      if (ended instanceof Unfinished) this.#failure = ended;
+      if (this.#holders === 0) output.release();
     } catch (thrown) {
       this.#failure = { thrown };
     }
@@ -54,11 +74,30 @@ export class SharedRun {
   /** The result, once there is one; throws why there is none. */
   get result(): Result | undefined {
     if (this.#failure) throw this.#failure.thrown;
-    return this.#result;
+    return this.#output;
+  }
+
+  /** What the module had written when it failed. */
+  get unfinished(): Result | undefined {
+    return this.#failure && this.#output;
+  }
+
+  /** How much of a long output can be read while it runs. */
+  get written(): number {
+    return this.#written;
+  }
+
+  /** Resolves when a long output has begun, or the run has ended. */
+  async begun(): Promise<void> {
+    while (this.isRunning && this.#written === 0) await this.more();
   }
 
   get isRunning(): boolean {
-    return !this.#result && !this.#failure;
+    return !this.#output && !this.#failure;
+  }
+
+  get failure(): { readonly thrown: unknown } | undefined {
+    return this.#failure;
   }
 
   get hasFailed(): boolean {
@@ -75,13 +114,13 @@ export class SharedRun {
   /** Keeps the run going until that user calls `release`. */
   hold(user: string): void {
     this.askers.add(user);
-    if (this.#holders++ === 0) this.#result?.hold();
+    if (this.#holders++ === 0) this.#output?.hold();
   }
 
   release(user: string): void {
     this.askers.remove(user);
     if (--this.#holders > 0) return;
-    if (this.#result) this.#result.release();
+    if (this.#output) this.#output.release();
     else if (!this.#failure) {
       this.#aborter.abort(UNWANTED);
     }
@@ -115,7 +154,9 @@ export class SharedRun {
     return this.#waiting.promise;
   }
 
-  #progress(bytes: number): void {
+  #progress(bytes: number, { asked, stderr }: SoFar = {}): void {
+    this.asked ??= asked;
+    this.firstNotes ??= stderr && notesOf(stderr);
     if (!this.spool.grow(bytes)) return this.#aborter.abort(this.spool.refusal);
     this.#written = bytes;
     this.#wake();
