@@ -55,6 +55,25 @@ interopTest(
         });
       }
 
+      await t.step("a text from Windows is read in its own encoding, as a whole and by lines", async () => {
+        const texts = {
+          cp1250: "Zażółć gęślą jaźń, Łódź i Dąbrowa Górnicza",
+          cp1251: "Съешь же ещё этих мягких французских булок",
+          cp1252: "Größe: 5 € für Müller in Köln",
+          cp932: "吾輩は猫である。名前はまだ無い。",
+        };
+        for (const [encoding, line] of Object.entries(texts)) {
+          const text = `"head\\n" + "${line}\\r\\n" * 40_000`;
+          const file = `type(input)((${text}).encode("${encoding}"))`;
+          const { output, error } = await run(
+            `repr([${file}.text() == ${text}, list(${file}.lines()) == (${text}).splitlines()])`,
+          );
+          assert.equal(error ?? output, "[True, True]", encoding);
+        }
+        const log = await resultOf(`type(input)("Grüße, Köln ".encode() + b"\\xff").text()`);
+        assert.match(log, /^Grüße, Köln /);
+      });
+
       await t.step("further inputs are files and folders", async () => {
         const code =
           `repr([os.listdir(input.using('t')), input.using('t/p/b').text(), open(input.using('one')).read(),

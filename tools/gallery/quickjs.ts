@@ -63,6 +63,8 @@ export async function buildQuickJs(name: string, place: Place): Promise<string> 
     "cold.wasm",
     `-DSTACK_BYTES=${STACK_BYTES}`,
     `-Wl,-z,stack-size=${STACK_BYTES}`,
+    // For Python scripts: see translators/engine/guest/legacy_text.ts.
+    "-Wl,--export=decode_legacy",
     "js.c",
     ...UNITS.map((unit) => `${unit}.o`),
     "legacy.a",

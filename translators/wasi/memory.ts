@@ -36,10 +36,10 @@ export function pathAt(memory: GuestMemory, at: number, length: number): string 
   return pathIn(bytesAt(memory, at, length));
 }
 
-export function pathIn(bytes: Uint8Array): string {
+export function pathIn(bytes: Uint8Array, bytesMax = PATH_BYTES_MAX): string {
   const { length } = bytes;
-  if (length > PATH_BYTES_MAX) {
-    throw new WasiError("NAMETOOLONG", `A path of ${length} bytes; the limit is ${PATH_BYTES_MAX}`);
+  if (length > bytesMax) {
+    throw new WasiError("NAMETOOLONG", `A path of ${length} bytes; the limit is ${bytesMax}`);
   }
   let path: string;
   try {

@@ -16,6 +16,9 @@ import type { CallArguments, Resource, Value } from "./value.ts";
 import { errnoForGuest } from "./error_code.ts";
 import { FILESYSTEM_TYPES, getDirectories } from "./filesystem.ts";
 
+/** The path of a packed file can carry a text to decode: see translators/engine/guest/legacy_text.ts. */
+const PACKED_PATH_BYTES_MAX = 96 * 1024 * 1024;
+
 /** The only import beyond WASI: translators/sdk/python/runtime/translator.wit explains it. */
 const PACKED = "lux9:python/packed";
 const OK = { isOk: true };
@@ -93,7 +96,7 @@ export const INTERFACES: Readonly<Record<string, Readonly<Record<string, HostFun
   "wasi:filesystem/types": FILESYSTEM_TYPES,
   [PACKED]: {
     "read-base64": ({ options, files }, args) =>
-      options.packedFile?.(args.path(0), files.descriptors)?.toBase64() ?? "",
+      options.packedFile?.(args.path(0, PACKED_PATH_BYTES_MAX), files.descriptors)?.toBase64() ?? "",
   },
   "wasi:sockets/network": {},
   "wasi:sockets/instance-network": { "instance-network": (process) => process.open("network") },

@@ -38,7 +38,7 @@ export interface CallArguments {
   isOk(index: number): boolean;
   bytes(index: number): Uint8Array;
   /** Of a string. Throws a WasiError unless it can be a path. */
-  path(index: number): string;
+  path(index: number, bytesMax?: number): string;
   /** The names of the flags that are set. */
   flags(index: number): string[];
   newTimestamp(index: number): Change["mtime"];

@@ -77,8 +77,8 @@ export class ValueReader implements CallArguments {
     return bytes;
   }
 
-  path(index: number): string {
-    return pathIn(new Uint8Array(itemsAt(this.#view, this.#payload(index, Kind.STRING))));
+  path(index: number, bytesMax?: number): string {
+    return pathIn(new Uint8Array(itemsAt(this.#view, this.#payload(index, Kind.STRING))), bytesMax);
   }
 
   flags(index: number): string[] {

@@ -1,5 +1,6 @@
 """The argument of translate(). It behaves like the Input of a TypeScript translator."""
 
+import binascii
 import codecs
 import csv
 import functools
@@ -8,13 +9,15 @@ import itertools
 import json
 import os
 import pathlib
-import re
 import sys
+
+from wit_world.imports import packed
 
 USING = "/using"
 UTF16_MARKS = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
-# A word of another alphabet, or a byte that windows-1252 lacks.
-NOT_WESTERN = re.compile(rb"[\xa1-\xff]{4}|[\x81\x8d\x8f\x90\x9d]")
+# Text that is not UTF-8 goes to the host in pieces of whole lines. At most SAMPLE_BYTES of them decide its encoding.
+PIECE_BYTES = 1024 * 1024
+SAMPLE_BYTES = 4 * PIECE_BYTES
 
 # The contents of the further inputs that are single files, by their keys.
 single_inputs = {}
@@ -80,10 +83,17 @@ class Input:
         start = stream.readline()
         if start.startswith(UTF16_MARKS):
             start += stream.read()
-        text = decode_file(start)
         # Only a file without any LF has lines that end with CR.
-        yield from io.StringIO(text, newline="\n" if "\n" in text else "")
-        yield from map(decode_line, stream)
+        if start.startswith(UTF16_MARKS) or not start.endswith(b"\n"):
+            text = decode_file(start)
+            yield from io.StringIO(text, newline="\n" if "\n" in text else "")
+            return
+        try:
+            for line in itertools.chain([start.removeprefix(codecs.BOM_UTF8)], stream):
+                yield line.decode()
+        except UnicodeDecodeError:
+            for text in decode_legacy(line, stream):
+                yield from io.StringIO(text, newline="\n")
 
     def _stream(self):
         source = self._source
@@ -195,22 +205,27 @@ def decode_file(data):
     try:
         return data.decode()
     except UnicodeDecodeError:
-        return "".join(map(decode_line, io.BytesIO(data)))
+        return "".join(decode_legacy(b"", io.BytesIO(data)))
 
 
-def decode_line(line):
-    try:
-        return line.decode()
-    except UnicodeDecodeError:
-        if NOT_WESTERN.search(line):
-            raise ValueError(
-                'The input is neither UTF-8 nor windows-1252. Put "grep:^" before the script, which detects the encoding, '
-                "or name the encoding with input.bytes().decode(NAME)"
-            ) from None
-        note_encoding_once()
-        return line.decode("cp1252")
+def decode_legacy(start, stream):
+    """Yields the text of `start` and the stream in pieces. The host detects the encoding, as the built-in translators do."""
+    sample = b""
+    while piece := start + stream.read(PIECE_BYTES) + stream.readline():
+        start = b""
+        try:
+            yield piece.decode()
+        except UnicodeDecodeError:
+            sample += piece[: SAMPLE_BYTES - len(sample)]
+            request = b" ".join(binascii.b2a_base64(data, newline=False) for data in (sample, piece))
+            answer = binascii.a2b_base64(packed.read_base64("/lux9/decode/" + request.decode()))
+            if not answer:
+                raise ValueError("The input is not UTF-8, and this node cannot detect its encoding: update Lux9") from None
+            name, _, text = answer.decode().partition("\n")
+            note_encoding_once(name)
+            yield text
 
 
 @functools.cache
-def note_encoding_once():
-    print("The input is not UTF-8 and was read as windows-1252", file=sys.stderr)
+def note_encoding_once(name):
+    print(f"The input is not UTF-8 and was read as {name}", file=sys.stderr)

@@ -1,0 +1,40 @@
+/**
+ * Decodes text that is not UTF-8 for Python scripts. It borrows the detector in the module `js`, so that all translators read a file alike.
+ * The script asks by the import that reads packed files, since a node of 0.6.0 could not run an interpreter with a further import.
+ */
+import { galleryFolder } from "../../gallery/gallery.ts";
+
+/** It is followed by a sample that decides the encoding, a space and the text, both in base64. */
+export const DECODE_PATH = "/lux9/decode/";
+
+interface Exports {
+  readonly memory: WebAssembly.Memory;
+  script_buffer(size: number): number;
+  decode_legacy(sample: number, sampleSize: number, bytes: number, sizeAt: number): number;
+}
+
+let js: WebAssembly.Module | undefined;
+
+/** Returns the encoding's name, a line feed and the text in UTF-8. Each call has its own instance, so no run sees another's data. */
+export function decodeLegacy(path: string): Uint8Array {
+  const [sample, bytes] = path.slice(DECODE_PATH.length).split(" ", 2).map((text) =>
+    Uint8Array.fromBase64(text)
+  );
+  js ??= new WebAssembly.Module(Deno.readFileSync(`${galleryFolder("js")}/module.wasm`));
+  const imports: Record<string, Record<string, () => never>> = {};
+  for (const { module, name } of WebAssembly.Module.imports(js)) {
+    (imports[module] ??= {})[name] = () => {
+      throw new Error(`Decoding a text must not call ${name}`);
+    };
+  }
+  const guest = new WebAssembly.Instance(js, imports).exports as unknown as Exports;
+  const place = (data: Uint8Array): number => {
+    const at = guest.script_buffer(data.length);
+    new Uint8Array(guest.memory.buffer).set(data, at);
+    return at;
+  };
+  const sizeAt = place(new Uint8Array(Uint32Array.of(bytes.length).buffer));
+  const textAt = guest.decode_legacy(place(sample), sample.length, place(bytes), sizeAt);
+  const { buffer } = guest.memory;
+  return new Uint8Array(buffer, textAt, new DataView(buffer).getUint32(sizeAt, true));
+}
