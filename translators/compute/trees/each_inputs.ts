@@ -9,6 +9,9 @@ import { EachPattern } from "./each_pattern.ts";
 import { InputFolder } from "./input_folder.ts";
 import type { IndexedInput, InputIndex } from "./input_index.ts";
 
+/** Between two chances for other requests. */
+const INPUTS_AT_ONCE = 500;
+
 /** An input, and the path of its output. */
 interface Match {
   readonly folder: InputFolder;
@@ -95,25 +98,31 @@ export class EachInputs {
   async list(path: readonly string[]): Promise<Map<string, Claims>> {
     const listed = new Map<string, Claims>();
     const claimsOn = (name: string) => listed.getOrInsertComputed(name, () => ({ files: new Map() }));
-    const add = (match: Match) => addClaim(claimsOn(match.output[path.length]), match, path.length + 1);
+    const add = async (matches: readonly Match[]) => {
+      for (const [i, match] of matches.entries()) {
+        if (i % INPUTS_AT_ONCE === 0) await this.search.yieldIfDue();
+        if (match.output.length > path.length) {
+          addClaim(claimsOn(match.output[path.length]), match, path.length + 1);
+        }
+      }
+    };
     for (const base of this.#isAbovePrefix(path) ? this.bases : []) {
       if (await base.mayHaveInputs()) claimsOn(this.#naming.prefix[path.length]).directory = base.spelled;
     }
     for (const top of this.#naming.keepsFolders ? await this.mirroredBy(path) : this.bases) {
       const index = await this.#indexOf(top);
       for (const looked of index.looked) this.search.onLook(looked);
-      for await (const match of this.#present(top, [...index.misnamed, ...index.placeOf(path).below])) {
-        add(match);
-      }
+      await add(await this.#present(top, [...index.misnamed, ...index.placeOf(path).below]));
       for (const name of this.#naming.keepsFolders ? index.subfolders : []) {
         const folder = await top.descend([name]);
         if (await folder?.mayHaveInputs()) claimsOn(name).directory = folder!.spelled;
       }
     }
     for (const top of this.#naming.keepsFolders ? await this.#foldersFor(path) : []) {
-      const matches = await this.#byName(top, path) ??
-        this.#present(top, (await this.#indexOf(top)).placeOf(path).below);
-      for await (const match of matches) if (match.output.length > path.length) add(match);
+      await add(
+        await this.#byName(top, path) ??
+          await this.#present(top, (await this.#indexOf(top)).placeOf(path).below),
+      );
     }
     return listed;
   }
@@ -192,26 +201,28 @@ export class EachInputs {
   /** The inputs whose outputs are at a path, and one whose output is below it. */
   async #byIndex(top: InputFolder, path: readonly string[]): Promise<Match[]> {
     const { at, below } = (await this.#indexOf(top)).placeOf(path);
-    const matches = await Array.fromAsync(this.#present(top, at));
-    for await (const match of this.#present(top, below)) return [...matches, match];
-    return matches;
+    return [...await this.#present(top, at), ...await this.#present(top, below, 1)];
   }
 
   #indexOf(top: InputFolder): Promise<InputIndex> {
     return this.file.outputs.inputIndexes.of(top, this.recipe, this.#naming);
   }
 
-  /** Those inputs of the index of `top` that exist for this request. Throws for one whose output has no valid path. */
-  async *#present(top: InputFolder, inputs: readonly IndexedInput[]): AsyncGenerator<Match> {
+  /** Up to `max` inputs of the index of `top` that exist for this request. Throws for one whose output has no valid path. */
+  async #present(top: InputFolder, inputs: readonly IndexedInput[], max = Infinity): Promise<Match[]> {
+    const matches: Match[] = [];
     let listed: IndexedInput["folder"] | undefined;
     let folder: InputFolder | undefined;
-    for (const { folder: its, name, output, isCertain } of inputs) {
-      await this.search.yieldIfDue();
+    for (const [i, { folder: its, name, output, isCertain }] of inputs.entries()) {
+      if (matches.length === max) break;
+      // Every batch lists all outputs, and most need no call.
+      if (its !== listed || !isCertain || i % INPUTS_AT_ONCE === 0) await this.search.yieldIfDue();
       if (its !== listed) folder = await top.descend((listed = its).names);
       if (!folder || !isCertain && !await ignoreErrno(["ELOOP"], folder.file(name))) continue;
       if (output instanceof Error) throw output;
-      yield { folder, name, output };
+      matches.push({ folder, name, output });
     }
+    return matches;
   }
 
   #noInput(path: readonly string[]): NineError {
