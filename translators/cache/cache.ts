@@ -4,7 +4,8 @@ import { Serial } from "../../lib/async/serial.ts";
 import { type MaybePromise, then } from "../../9p/mod.ts";
 import { Result } from "./result.ts";
 import { type NineError, removeQuietly } from "../../os/mod.ts";
-import { aboutOf, isWhole, readResult } from "./result_file.ts";
+import { encodePack, PACK_PREFIX, PACKED_RESULTS_MAX, readPack } from "./pack.ts";
+import { aboutOf, type Extent, isWhole, readResult, writeInPlace, writeResult } from "./result_file.ts";
 import { RoomBeside } from "./room_beside.ts";
 import { type Share, Shares } from "./shares.ts";
 import { Spool } from "./spool.ts";
@@ -14,7 +15,7 @@ import { WriteBehind } from "./write_behind.ts";
 export interface CacheOptions {
   /** Bytes of all files that are kept; 1 GiB. */
   readonly bytesMax?: number;
-  /** Files that are kept; 100,000. */
+  /** Results that are kept; 100,000. */
   readonly filesMax?: number;
   /** Bytes of uncached files (spools, and evicted files still open), of which one user may have half; 2 GiB. */
   readonly besideBytesMax?: number;
@@ -45,6 +46,18 @@ interface Entry {
   result: Result | undefined;
   /** Read from the file by `peek`. */
   about?: About | undefined;
+  readonly pack?: Pack | undefined;
+  /** In the pack, once that is written. */
+  extent?: Extent;
+}
+
+/** A file with several results. It goes with the last of them, and counts in full until then. */
+interface Pack {
+  readonly path: string;
+  /** Of the results that are still kept. */
+  readonly keys: Set<string>;
+  /** Of the results that are no longer kept. */
+  deadBytes: number;
 }
 
 /**
@@ -62,10 +75,7 @@ export class ResultCache {
   #bytes = 0;
   #smallBytes = 0;
   #spools = 0;
-  readonly #unwritten = new WriteBehind(
-    (result) => this.#entries.get(result.key)?.result === result,
-    () => this.#shrink(),
-  );
+  readonly #unwritten = new WriteBehind(() => this.#shrink());
   /** Long results that are being checked, one after the other: each is read whole. */
   readonly #checking = new Map<string, Promise<Result | undefined>>();
   readonly #checks = new Serial();
@@ -77,19 +87,34 @@ export class ResultCache {
     this.#takeRoom = options.takeRoom;
     this.#beside = new RoomBeside(options.besideBytesMax ?? 2 * 1024 ** 3);
     Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const found: { key: string; bytes: number; usedAt: number }[] = [];
+    const found: { name: string; bytes: number; usedAt: number }[] = [];
     for (const { name } of Deno.readDirSync(folder)) {
       const path = join(folder, name);
       // Temporary files of a killed node.
-      if (!KEY.test(name)) {
+      if (!KEY.test(name) && !name.startsWith(PACK_PREFIX)) {
         if (name.startsWith("tmp.")) Deno.removeSync(path);
         continue;
       }
       const { size, mtime } = Deno.statSync(path);
-      found.push({ key: name, bytes: size, usedAt: mtime?.getTime() ?? 0 });
+      found.push({ name, bytes: size, usedAt: mtime?.getTime() ?? 0 });
     }
-    for (const { key, bytes } of found.sort((a, b) => a.usedAt - b.usedAt)) this.#add(key, bytes, NOBODY);
+    for (const { name, bytes } of found.sort((a, b) => a.usedAt - b.usedAt)) {
+      if (name.startsWith(PACK_PREFIX)) this.#addPack(join(folder, name));
+      else {
+        this.#forget(name);
+        this.#add(name, bytes, NOBODY);
+      }
+    }
     this.#makeRoom(0, 0);
+  }
+
+  #addPack(path: string): void {
+    const pack: Pack = { path, keys: new Set(), deadBytes: 0 };
+    for (const [key, extent] of readPack(path)) {
+      this.#remove(key);
+      this.#add(key, extent.end - extent.start, NOBODY, undefined, pack).extent = extent;
+    }
+    if (pack.keys.size === 0) removeQuietly(path);
   }
 
   get bytes(): number {
@@ -113,8 +138,8 @@ export class ResultCache {
     if (!entry) return undefined;
     this.#use(key, entry);
     if (entry.result) return entry.result.about;
-    entry.about ??= aboutOf(join(this.folder, key));
-    if (!entry.about) this.#remove(key);
+    entry.about ??= aboutOf(this.#pathOf(key), entry.extent);
+    if (!entry.about) this.#removeDamaged(key);
     return entry.about;
   }
 
@@ -156,7 +181,7 @@ export class ResultCache {
   }
 
   #loaded(key: string, entry: Entry | undefined, result: Result | undefined): Result | undefined {
-    if (!result) this.#remove(key);
+    if (!result) this.#removeDamaged(key);
     else if (entry) {
       entry.result = result;
       this.#smallBytes += heldBytes(result);
@@ -190,9 +215,50 @@ export class ResultCache {
     const fileBytes = bytes.byteLength + TRAILER_BYTES;
     this.#forget(key);
     if (!this.#makeRoom(fileBytes) || this.takeRoom(fileBytes + BLOCK_BYTES)) return result;
-    this.#unwritten.put(result);
+    // It may have been evicted by then.
+    this.#unwritten.put(result.path, () => this.#isKept(result) ? writeResult(result) : undefined);
     this.#add(key, fileBytes, user, result);
     return result;
+  }
+
+  /** Like `putBytes` for the outputs of a batch. The small ones share a file, as creating one takes longer than their runs. */
+  putAll(outputs: readonly Pick<Result, "key" | "bytes" | "about">[], user: string): void {
+    const pack: Pack = {
+      path: join(this.folder, PACK_PREFIX + crypto.randomUUID()),
+      keys: new Set(),
+      deadBytes: 0,
+    };
+    const packed = new Map<string, Result>();
+    let packBytes = 0;
+    for (const { key, bytes = new Uint8Array(0), about } of outputs) {
+      if (this.#entries.has(key) || packed.has(key)) continue;
+      if (bytes.byteLength > SMALL_BYTES || packed.size === PACKED_RESULTS_MAX) {
+        this.putBytes(key, bytes, about, user);
+      } else {
+        packed.set(key, new Result(key, about, pack.path, bytes));
+        packBytes += bytes.byteLength + TRAILER_BYTES;
+      }
+    }
+    if (packed.size === 0 || this.#smallBytes > UNWRITTEN_BYTES_MAX || this.#unwritten.isFull) return;
+    if (!this.#makeRoom(packBytes, packed.size) || this.takeRoom(packBytes + BLOCK_BYTES)) return;
+    this.#unwritten.put(pack.path, () => this.#writePack(pack, [...packed.values()]));
+    for (const [key, result] of packed) this.#add(key, result.size + TRAILER_BYTES, user, result, pack);
+  }
+
+  async #writePack(pack: Pack, all: readonly Result[]): Promise<void> {
+    const results = all.filter((result) => this.#isKept(result));
+    const { bytes, extents } = encodePack(results);
+    for (const [i, { key }] of results.entries()) this.#entries.get(key)!.extent = extents[i];
+    await writeInPlace(pack.path, bytes);
+    if (pack.keys.size === 0) removeQuietly(pack.path);
+  }
+
+  #isKept(result: Result): boolean {
+    return this.#entries.get(result.key)?.result === result;
+  }
+
+  #pathOf(key: string): string {
+    return this.#entries.get(key)?.pack?.path ?? join(this.folder, key);
   }
 
   /** Caches a spooled output for that user. If there is no room, it is deleted after its last reader. */
@@ -223,30 +289,44 @@ export class ResultCache {
     // Only the order matters, so each file's time encodes its rank.
     const now = Date.now();
     let age = this.#entries.size;
-    for (const [key, { result }] of this.#entries) {
+    const ages = new Map<string, number>();
+    for (const { result } of this.#entries.values()) {
       age--;
-      if (!result) continue;
+      if (result) ages.set(result.path, age);
+    }
+    for (const [path, age] of ages) {
       try {
-        Deno.utimeSync(join(this.folder, key), new Date(now), new Date(now - age));
+        Deno.utimeSync(path, new Date(now), new Date(now - age));
       } catch { /* It was removed from outside. */ }
     }
   }
 
   /** The key must be new, and there must be room. */
-  #add(key: string, bytes: number, user: string, result?: Result): void {
-    this.#entries.set(key, { bytes, share: this.#shares.add(user, key, bytes), result });
+  #add(key: string, bytes: number, user: string, result?: Result, pack?: Pack): Entry {
+    const entry = { bytes, share: this.#shares.add(user, key, bytes), result, pack };
+    this.#entries.set(key, entry);
+    pack?.keys.add(key);
     this.#bytes += bytes;
     this.#smallBytes += heldBytes(result);
     this.#shrink();
+    return entry;
   }
 
   #forget(key: string): void {
     const entry = this.#entries.get(key);
     if (!entry) return;
-    const { bytes, share, result } = entry;
+    const { bytes, share, result, pack } = entry;
     this.#entries.delete(key);
     this.#shares.remove(share, key, bytes);
-    this.#bytes -= bytes;
+    if (!pack) this.#bytes -= bytes;
+    else {
+      pack.deadBytes += bytes;
+      pack.keys.delete(key);
+      if (pack.keys.size === 0) {
+        this.#bytes -= pack.deadBytes;
+        removeQuietly(pack.path);
+      }
+    }
     this.#smallBytes -= heldBytes(result);
     if (!result?.isOpen) return;
     // An open file takes disk space even after it is removed or replaced.
@@ -256,8 +336,15 @@ export class ResultCache {
   }
 
   #remove(key: string): void {
+    const hasOwnFile = this.#entries.has(key) && !this.#entries.get(key)!.pack;
     this.#forget(key);
-    removeQuietly(join(this.folder, key));
+    if (hasOwnFile) removeQuietly(join(this.folder, key));
+  }
+
+  /** The whole pack goes, or the next start would find the damaged copy again. */
+  #removeDamaged(key: string): void {
+    const pack = this.#entries.get(key)?.pack;
+    for (const one of pack ? [...pack.keys] : [key]) this.#remove(one);
   }
 
   /** Evicts results to fit these bytes and files; false if that is not enough. */
@@ -281,8 +368,8 @@ export class ResultCache {
   /** Drops small results from memory. They stay on disk. */
   #shrink(): void {
     if (this.#smallBytes <= SMALL_TOTAL_MAX) return;
-    for (const [key, entry] of this.#entries) {
-      if (!entry.result?.bytes || this.#unwritten.has(key)) continue;
+    for (const entry of this.#entries.values()) {
+      if (!entry.result?.bytes || this.#unwritten.has(entry.result.path)) continue;
       this.#smallBytes -= heldBytes(entry.result);
       // Current readers keep the object; the next one reloads it.
       entry.result = undefined;
@@ -291,11 +378,12 @@ export class ResultCache {
   }
 
   #load(key: string): MaybePromise<Result | undefined> {
-    const path = join(this.folder, key);
-    const about = aboutOf(path);
-    if (!about) return undefined;
+    const path = this.#pathOf(key);
+    const { extent } = this.#entries.get(key)!;
+    const about = aboutOf(path, extent);
+    if (!about || extent && about.size > SMALL_BYTES) return undefined;
     if (about.size > CHECKED_BYTES) return this.#checkLong(about, path, key);
-    const bytes = readResult(path, about);
+    const bytes = readResult(path, about, extent?.start);
     return bytes && new Result(key, about, path, about.size <= SMALL_BYTES ? bytes : undefined);
   }
 

@@ -1,6 +1,4 @@
 import { pause } from "../../lib/async/pause.ts";
-import type { Result } from "./result.ts";
-import { writeResult } from "./result_file.ts";
 
 /** Idle time before writing begins. */
 const WRITE_AFTER_MS = 20;
@@ -12,26 +10,26 @@ const FILES_MAX = 10_000;
  * written are computed again.
  */
 export class WriteBehind {
-  readonly #waiting = new Map<string, Result>();
+  readonly #waiting = new Map<string, () => Promise<void> | undefined>();
   #writing: Promise<void> | undefined;
   /** When the last result came. */
   #putAtMs = 0;
   #isClosing = false;
 
-  constructor(readonly isKept: (result: Result) => boolean, readonly onWritten: () => void) {}
+  constructor(readonly onWritten: () => void) {}
 
   /** The disk is slower than the modules. */
   get isFull(): boolean {
     return this.#waiting.size > FILES_MAX;
   }
 
-  has(key: string): boolean {
-    return this.#waiting.has(key);
+  has(path: string): boolean {
+    return this.#waiting.has(path);
   }
 
-  put(result: Result): void {
+  put(path: string, write: () => Promise<void> | undefined): void {
     this.#putAtMs = performance.now();
-    this.#waiting.set(result.key, result);
+    this.#waiting.set(path, write);
     this.#writing ??= this.#writeAll();
   }
 
@@ -42,11 +40,10 @@ export class WriteBehind {
   }
 
   async #writeAll(): Promise<void> {
-    for (const [key, result] of this.#waiting) {
+    for (const [path, write] of this.#waiting) {
       while (this.#mayWait()) await pause(Math.max(0, this.#putAtMs + WRITE_AFTER_MS - performance.now()));
-      // It may have been evicted meanwhile.
-      if (this.isKept(result)) await writeResult(result);
-      this.#waiting.delete(key);
+      await write();
+      this.#waiting.delete(path);
       this.onWritten();
     }
     this.#writing = undefined;

@@ -42,6 +42,8 @@ interface Shared {
   isSpread: boolean;
   /** Only a size is wanted, which is not worth fetching evicted inputs. */
   isForListing?: boolean;
+  /** Batches are computing the outputs of recipes with `each`, so this request must not begin any of those. */
+  isBesideBatches?: boolean;
 }
 
 /** An evaluation that is under way. With `start` false, it wants only cached results. */

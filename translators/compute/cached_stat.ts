@@ -1,6 +1,7 @@
 import { type MaybePromise, Qt, type RequestContext, then } from "../../9p/mod.ts";
 import { readersOfMode } from "./inputs/readers.ts";
 import { identityOf } from "./inputs/stored_input.ts";
+import { usefulOrigin } from "./inputs/hash_cache.ts";
 import { versionOf } from "./key.ts";
 import type { ComputedStat } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
@@ -17,7 +18,7 @@ export function knownInput(
     return undefined;
   }
   return then(files.getattr(node, undefined, call), (attr) => {
-    const origin = peers?.originOf(node, attr);
+    const origin = usefulOrigin(peers, node, attr);
     const hash = (origin && known.load(origin, attr.size)) ?? known.get(identityOf(attr)) ?? "";
     return { hash, origin, size: attr.size, mtimeSec: attr.mtimeSec, readers: readersOfMode(attr.mode) };
   });

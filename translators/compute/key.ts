@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { Module } from "../library/mod.ts";
 import type { Environment } from "../listing/mod.ts";
 import { readsText } from "../manifest/mod.ts";
@@ -27,11 +27,11 @@ export function keyOf({ module, argv, inputs, env }: Identity): string {
   const text = listed([version, module.hash, module.name]) + listed(argv) + listed(inputs) + listed(grants);
   // The manifest decides how several inputs are joined, and it is no part of the module's hash.
   const joining = inputs.length > 1 && readsText(module.manifest) ? "lines" : "";
-  return createHash("sha256").update(text + joining + (env ? listed(env.flat()) : "")).digest("hex");
+  return hash("sha256", text + joining + (env ? listed(env.flat()) : ""));
 }
 
 export function hashOfParts(parts: readonly string[]): string {
-  return createHash("sha256").update(listed(parts)).digest("hex");
+  return hash("sha256", listed(parts));
 }
 
 function listed(parts: readonly string[]): string {

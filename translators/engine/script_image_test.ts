@@ -152,11 +152,11 @@ engineTest({
         );
         // On a busy machine, the turn may end early.
         await eventually(async () => {
-          const { more: results = [] } = await test.engine.run({ ...alone[3], more });
+          const { more: results = [], hasNextFailed } = await test.engine.run({ ...alone[3], more });
           for (const [i, { output }] of results.entries()) {
             assert.deepEqual(output, (await test.engine.run(alone[i])).output);
           }
-          return results.length === 2;
+          return results.length === 2 && hasNextFailed;
         }, "two extra runs");
       },
     );

@@ -12,9 +12,6 @@ const OUTPUTS_MIN = 8;
 /** At the end of a batch of long runs, most nodes are idle. The first batch may be slow only because a module is compiled. */
 const SLOW_BATCHES_MAX = 2;
 const SLOW_OUTPUT_MS = 50;
-/** Quicker outputs on the node itself wait for the engine in larger groups, unless the user has lowered --jobs. */
-const QUICK_OUTPUT_MS = 15;
-const QUICK_JOBS = 64;
 export const DEFAULT_JOBS = 16;
 
 interface BatchOptions {
@@ -47,20 +44,17 @@ async function* batchesOf(
   options: BatchOptions,
 ): AsyncGenerator<[string, Made][]> {
   let slowCount = 0;
-  let { jobs } = options;
   for (const [dir, paths] of Map.groupBy(members, (path) => dirname(path))) {
     // A batch brings the cached outputs too.
     if (paths.filter(options.isMissing).length < Math.max(OUTPUTS_MIN, paths.length / 2)) continue;
     for (let from = 0; slowCount < SLOW_BATCHES_MAX;) {
       const beganMs = performance.now();
       // Asking for each output then gives the reason.
-      const batch = await ask(tree, dir, from, { ...options, jobs }).catch(() => undefined);
+      const batch = await ask(tree, dir, from, options).catch(() => undefined);
       if (!batch) break;
       const { made, next = 0 } = batch;
       const outputMs = (performance.now() - beganMs) / made.length;
       slowCount = outputMs > SLOW_OUTPUT_MS ? slowCount + 1 : 0;
-      const isQuick = outputMs < QUICK_OUTPUT_MS && made.every(([, { node }]) => node === undefined);
-      jobs = isQuick && options.jobs >= DEFAULT_JOBS ? QUICK_JOBS : options.jobs;
       yield made.map(([name, one]) => [joinPath(dir, name), one]);
       if (made.some(([, { isOverQuota }]) => isOverQuota)) return;
       if (next <= from) break;

@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
+import type { Attr } from "../../../9p/mod.ts";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import type { ResultCache } from "../../cache/mod.ts";
 import { hashOfParts } from "../key.ts";
-import type { Origin } from "../peers.ts";
+import type { Origin, Peers } from "../peers.ts";
 
 /** A volume never evicts contents up to this size, so their hashes need not be saved. */
 const KEPT_BYTES_MAX = 64 * 1024;
@@ -47,6 +48,11 @@ export class HashCache {
     const seal = { hash: createHash("sha256").update(bytes).digest("hex"), size: bytes.length };
     this.results.putBytes(key, bytes, { ...seal, fuel: 0, wallUs: 0, memoryBytes: 0 }, user);
   }
+}
+
+/** A file's origin, unless it is of no use: without a mesh, a small file is always here. To find it takes as long as to read the file. */
+export function usefulOrigin(peers: Peers | undefined, node: object, attr: Attr): Origin | undefined {
+  return attr.size > KEPT_BYTES_MAX || peers?.isInMesh() ? peers?.originOf(node, attr) : undefined;
 }
 
 function keyOf({ id }: Origin): string {

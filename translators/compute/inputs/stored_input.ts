@@ -1,4 +1,4 @@
-import { createHash, type Hash } from "node:crypto";
+import { createHash, type Hash, hash as hashOf } from "node:crypto";
 import { ALL_READERS, readersOfMode } from "./readers.ts";
 import {
   type Attr,
@@ -16,7 +16,7 @@ import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
 import { isCoarse, mayLackChangeTime, racyMs, settleMs } from "../../../lib/time/racy_times.ts";
 import { hashOfParts } from "../key.ts";
 import { type Origin, type Peers, stampOf } from "../peers.ts";
-import type { HashCache } from "./hash_cache.ts";
+import { type HashCache, usefulOrigin } from "./hash_cache.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import { turns } from "../../../lib/async/turns.ts";
 import { type Input, SHORT_BYTES } from "./input.ts";
@@ -155,7 +155,7 @@ class StoredInput implements Input {
     this.readers = readersOfMode(attr.mode);
     this.#identity = identityOf(attr);
     this.#hasTellingTimes = !isCoarse(attr) && racyMs(attr) === 0;
-    const origin = this.origin = peers?.originOf(node, attr);
+    const origin = this.origin = usefulOrigin(peers, node, attr);
     if (seeks && attr.size > HASHED_BYTES_MAX) {
       this.#isRacy = this.#hasRacyTimes(attr);
       this.isStamped = true;
@@ -197,7 +197,7 @@ class StoredInput implements Input {
     }
     return then(this.#readWhole(), (bytes) => {
       const { pins } = this.#options;
-      const hash = createHash("sha256").update(bytes).digest("hex");
+      const hash = hashOf("sha256", bytes);
       // An input that does not fit is read again by the run.
       if (bytes.byteLength > pins.bytesLeft) return this.#learn(hash);
       pins.bytesLeft -= bytes.byteLength;
@@ -282,7 +282,7 @@ class StoredInput implements Input {
   /** It may be called while the run goes on reading. */
   verify(): MaybePromise<void> {
     if (this.#isPinned) return;
-    if (this.#bytes) return this.#compare(createHash("sha256").update(this.#bytes).digest("hex"));
+    if (this.#bytes) return this.#compare(hashOf("sha256", this.#bytes));
     const isInOrder = this.#isInOrder && !this.#options.seeks;
     const readBytes = this.#readBytes;
     const hash = this.#hashRead?.copy();

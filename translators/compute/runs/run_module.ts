@@ -29,7 +29,6 @@ import { culpritOf, GUEST_FAILURES, missingGrantHint, ModuleFailure } from "./mo
 import { needsSeed } from "./needs_seed.ts";
 import type { Runner } from "./runner.ts";
 import { Unfinished } from "./shared_run.ts";
-import type { ShortRuns } from "./short_runs.ts";
 import { keyOfStep } from "./stage_keys.ts";
 import { INLINE_BYTES_MAX } from "./stage_notes.ts";
 import type { Step } from "./steps.ts";
@@ -58,7 +57,6 @@ interface Work {
   readonly askers: Askers;
   /** Where the output goes if it is long. */
   readonly spool: Spool;
-  readonly runner: ShortRuns | undefined;
   readonly build: Build | undefined;
   onProgress(bytes: number, soFar: SoFar): void;
 }
@@ -141,7 +139,7 @@ export async function runModule(options: ModuleOptions, work: Work): Promise<Res
 
 async function execute(options: ModuleOptions, work: Work): Promise<RunResult> {
   const { step, key, sources, call, askers, spool, build, onProgress } = work;
-  const { module, argv, tree } = step;
+  const { module, tree } = step;
   const { granted, walk } = options;
   // At once, so that a short input is pinned from here on.
   const coming = sources.feed ? fedInput(step, sources.feed) : wholeInput(step, sources);
@@ -156,14 +154,11 @@ async function execute(options: ModuleOptions, work: Work): Promise<RunResult> {
       preopens.push({ guestPath: read, server: granted, root, writable: false, call });
     }
     const request: RunRequest = {
+      ...requestOf(step, call, build),
       ...input,
-      module: { hash: module.hash, path: module.path },
-      args: [module.name, ...argv],
       env: step.env ? [...step.env, ...env ?? []] : env,
-      limits: { ...runLimits(module.manifest.limits), outputBytes: outputBytesOf(step) },
       isSeekable: tree !== undefined,
       seed: Uint8Array.fromHex(key),
-      date: module.hasRealClock && (build?.dateMs ?? Date.now()),
       preopens,
       output: {
         inlineBytesMax: INLINE_BYTES_MAX,
@@ -171,14 +166,29 @@ async function execute(options: ModuleOptions, work: Work): Promise<RunResult> {
         onProgress,
         survives: tree ? [] : survivedBy(sources.feed),
       },
-      caller: call.user.name,
       sharers: askers,
-      signal: call.signal,
     };
-    return await (work.runner ? work.runner.run(runner, request) : runner.run(request));
+    return await runner.run(request);
   } finally {
     for (const { root } of preopens) granted.drop?.(root as object);
   }
+}
+
+/** The part of a request that does not depend on the input. */
+export function requestOf(
+  step: Step,
+  call: RequestContext,
+  build: Build | undefined,
+): Pick<RunRequest, "module" | "args" | "limits" | "date" | "caller" | "signal"> {
+  const { module, argv } = step;
+  return {
+    module: { hash: module.hash, path: module.path },
+    args: [module.name, ...argv],
+    limits: { ...runLimits(module.manifest.limits), outputBytes: outputBytesOf(step) },
+    date: module.hasRealClock && (build?.dateMs ?? Date.now()),
+    caller: call.user.name,
+    signal: call.signal,
+  };
 }
 
 type RunInput = Pick<RunRequest, "stdin" | "env" | "lateSeed">;

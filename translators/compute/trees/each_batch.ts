@@ -3,7 +3,10 @@ import { Buffer } from "node:buffer";
 import { type MaybePromise, type RequestContext, then } from "../../../9p/mod.ts";
 import { BATCH_BYTES_MAX } from "../../../9p/client_only.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
-import type { Evaluation } from "../evaluation.ts";
+import type { About, Result } from "../../cache/mod.ts";
+import { ALL_READERS } from "../inputs/readers.ts";
+import { type JointOutput, type JointRuns, SMALL_INPUT_BYTES_MAX } from "../runs/joint_runs.ts";
+import { Evaluation } from "../evaluation.ts";
 import { type Input, SHORT_BYTES } from "../inputs/input.ts";
 import type { Made, Request } from "../output.ts";
 import { folderOf, type NamedLocation } from "../input_locations.ts";
@@ -17,6 +20,11 @@ import { FolderReaders } from "../inputs/folder_readers.ts";
 /** No output is begun after this time, so that the command can show progress, and a change of the recipe soon counts. */
 const BATCH_MS = 1000;
 const JOBS_MAX = 64;
+const GROUP_MAX = 64;
+/** So two stages can run at once. */
+const GROUPS_AT_ONCE = 2;
+/** So many outputs outside groups are collected before they are made. */
+const ALONE_MAX = 256;
 
 /** The part of an evaluation that is the same for all outputs. */
 interface Common {
@@ -30,52 +38,216 @@ interface Common {
   readersAbove(input: object): MaybePromise<number>;
 }
 
-/** The outputs of the directory at `names`, from the entry `from` on. Each is run, cached and sent to a node as if it came alone. */
+/** An entry of the directory that is a file. */
+interface Member {
+  readonly index: number;
+  readonly name: string;
+  /** Of its input, if that is a plain stored file. */
+  readonly location: NamedLocation | undefined;
+}
+
+type SmallMember = Member & JointOutput & { readonly location: NamedLocation };
+
+interface BatchOptions {
+  readonly from: number;
+  readonly jobs: number;
+  readonly withContents?: boolean;
+}
+
+/** The results that were computed for an answer that had no room for them. The next answer must not call them cached. */
+const unreported = new WeakSet<About>();
+
+/**
+ * The outputs of the directory at `names`, from the entry `from` on. Those with small inputs are computed in groups. Each
+ * of the others is run, cached and sent to a node as if it came alone.
+ */
 export async function makeBatch(
   file: RecipeFile,
   names: readonly string[],
   inputs: EachInputs,
-  { from, jobs, withContents }: { from: number; jobs: number; withContents?: boolean },
+  options: BatchOptions,
   call: RequestContext,
   request: Request,
 ): Promise<Made> {
   const common = await commonOf(file, inputs, request);
-  const entries = [...await inputs.list(names)];
-  const endMs = performance.now() + BATCH_MS;
-  const made: [string, Made][] = [];
-  let next = from;
-  let bytes = 0;
-  let isOverQuota = false;
+  return await new Batch(file, names, inputs, common, options, call).make([...await inputs.list(names)]);
+}
 
-  async function outputFor(path: readonly string[], { files, directory }: Claims): Promise<EachOutput> {
-    const [{ folder, name }] = files.values();
-    // An evaluation of its own reports a collision or an error, depends on links, and can send a chain of recipes to another node.
-    const location = files.size === 1 && directory === undefined &&
-      await folder.file(name).catch(() => undefined);
-    const isLink = location && location.path !== folderOf(inputs.search.server, folder.node) + name;
-    return common && location && !isLink && !inputs.search.isComputed(location.node)
-      ? new BatchOutput(file, path, location, common)
-      : new EachOutput(file, path);
+class Batch {
+  readonly #endMs = performance.now() + BATCH_MS;
+  readonly #made: [string, Made][] = [];
+  /** The entries that have been begun, and are not in the answer. */
+  readonly #open = new Set<number>();
+  readonly #alone: Member[] = [];
+  /** Undefined if no output can be in a group. */
+  readonly #joint: JointRuns | undefined;
+  /** Other nodes have the inputs too, and can take a share of the runs. */
+  #isShared = false;
+  #bytes = 0;
+  #isOverQuota = false;
+
+  constructor(
+    readonly file: RecipeFile,
+    readonly names: readonly string[],
+    readonly inputs: EachInputs,
+    readonly common: Common | undefined,
+    readonly options: BatchOptions,
+    readonly call: RequestContext,
+  ) {
+    if (!common || common.steps.some(({ module }) => module.grants.length > 0)) return;
+    const isLate = () => performance.now() >= this.#endMs;
+    const jobs = Math.min(options.jobs, JOBS_MAX / 2);
+    this.#joint = file.outputs.options.compute.jointRuns({ further: common.further, call, jobs, isLate });
   }
 
-  async function work(): Promise<void> {
-    while (
-      next < entries.length && bytes < BATCH_BYTES_MAX / 2 && performance.now() < endMs && !isOverQuota
-    ) {
-      const [name, claims] = entries[next++];
-      if (claims.files.size === 0) continue;
-      await inputs.search.yieldIfDue();
-      const result = await (await outputFor([...names, name], claims)).make(call, { withContents });
-      isOverQuota ||= result.isOverQuota === true;
-      const { contents = "", ...rest } = result;
-      bytes += contents.length + Buffer.byteLength(JSON.stringify([name, rest]));
-      // The command asks again for an output that does not fit.
-      if (bytes < 0.75 * BATCH_BYTES_MAX) made.push([name, result]);
+  get #hasRoom(): boolean {
+    return this.#bytes < BATCH_BYTES_MAX / 2 && performance.now() < this.#endMs && !this.#isOverQuota;
+  }
+
+  async make(entries: readonly [string, Claims][]): Promise<Made> {
+    let next = this.options.from;
+    do {
+      const groups: Promise<void>[] = [];
+      while (next < entries.length && this.#hasRoom && this.#alone.length < ALONE_MAX) {
+        const left = entries.length - next;
+        const end = next + Math.ceil(left / Math.ceil(left / GROUP_MAX));
+        const group: SmallMember[] = [];
+        for (; next < end; next++) await this.#sort(next, entries[next], group);
+        if (group.length === 0) continue;
+        const running = this.#makeGroup(group);
+        // It is awaited below, unless this loop has thrown.
+        running.catch(() => {});
+        if (groups.push(running) >= Math.min(GROUPS_AT_ONCE, this.options.jobs)) await groups.shift();
+      }
+      await Promise.all(groups);
+      this.#alone.sort((a, b) => a.index - b.index);
+      await Promise.all(
+        Array.from({ length: Math.min(this.options.jobs, JOBS_MAX) }, () => this.#makeAlone()),
+      );
+    } while (next < entries.length && this.#hasRoom);
+    next = Math.min(next, ...this.#open);
+    return { made: this.#made, next: next < entries.length && !this.#isOverQuota ? next : undefined };
+  }
+
+  /** Puts an entry into the group, or among those that are made alone. */
+  async #sort(index: number, [name, claims]: [string, Claims], group: SmallMember[]): Promise<void> {
+    if (claims.files.size === 0) return;
+    await this.inputs.search.yieldIfDue();
+    this.#open.add(index);
+    const location = await this.#locate(claims);
+    // The output's own evaluation reports why its input cannot be read.
+    const input = location && this.#joint && !this.#isShared &&
+      await this.#readSmall(location).catch(() => undefined);
+    if (!location || !input) this.#alone.push({ index, name, location });
+    else {
+      const { steps, using } = this.common!;
+      group.push({
+        index,
+        name,
+        location,
+        input,
+        steps: withLabels(steps, { names: [location.name], using }),
+      });
     }
   }
 
-  await Promise.all(Array.from({ length: Math.min(jobs, JOBS_MAX) }, work));
-  return { made, next: next < entries.length && !isOverQuota ? next : undefined };
+  /** Undefined where an ordinary evaluation has to report a collision or an error, depend on links, or send a chain of recipes to another node. */
+  async #locate({ files, directory }: Claims): Promise<NamedLocation | undefined> {
+    if (!this.common || files.size > 1 || directory !== undefined) return undefined;
+    const { search } = this.inputs;
+    const [{ folder, name }] = files.values();
+    const location = await folder.file(name).catch(() => undefined);
+    const isPlain = location?.path === folderOf(search.server, folder.node) + name;
+    return isPlain && !search.isComputed(location.node) ? location : undefined;
+  }
+
+  async #readSmall({ node, path }: NamedLocation): Promise<Input | undefined> {
+    const { outputs } = this.file;
+    const { peers } = outputs.options;
+    const bytesMax = SMALL_INPUT_BYTES_MAX;
+    const { call } = this.inputs.search;
+    const input = (await outputs.openStored({
+      node,
+      path,
+      call,
+      start: true,
+      pins: { bytesLeft: bytesMax },
+      bytesMax,
+      peers,
+    }))!;
+    try {
+      this.#isShared = input.origin !== undefined && input.origin.holders().length > 0;
+      if (input.fetch || this.#isShared) return undefined;
+      const bytes = (await input.whole())!;
+      await input.verify();
+      return inMemory(input, bytes);
+    } finally {
+      input.close();
+    }
+  }
+
+  async #makeGroup(group: readonly SmallMember[]): Promise<void> {
+    const outcomes = await this.#joint!.run(group);
+    for (const [i, outcome] of outcomes.entries()) {
+      if (outcome === "alone") this.#alone.push(group[i]);
+      else if (outcome !== "late") await this.#addResult(group[i], outcome);
+    }
+  }
+
+  async #addResult(member: SmallMember, { about, bytes }: Result): Promise<void> {
+    const { outputs, outputPath } = this.file;
+    const { further, depends, directories, readersAbove } = this.common!;
+    const { name, location, input, steps } = member;
+    const path = [outputPath, ...this.names, name].join("/");
+    outputs.dependents.set(path, [...depends, location.path]);
+    const evaluation = new Evaluation(
+      path,
+      this.call.user.name,
+      [input, ...further],
+      steps.map(({ report }) => report),
+    );
+    outputs.unseenNotes.record(evaluation, true);
+    const { notes, stages } = evaluation;
+    const readers = evaluation.readers & await readersAbove(location.node);
+    const isCached = !unreported.delete(about) && stages.every(({ from }) => from === "cache");
+    const isAdded = this.#add(member, {
+      size: about.size,
+      hash: about.hash,
+      notes: notes.length > 0 ? notes : undefined,
+      contents: this.options.withContents ? bytes!.toBase64() : undefined,
+      isCached,
+      upstream: { directories, output: path },
+      readers: readers === ALL_READERS ? undefined : readers,
+    });
+    if (!isAdded && !isCached) unreported.add(about);
+    await this.inputs.search.yieldIfDue();
+  }
+
+  async #makeAlone(): Promise<void> {
+    const { file, common, call, options: { withContents } } = this;
+    // The command would ask for the same entries again after an empty answer.
+    while (this.#alone.length > 0 && (this.#hasRoom || this.#made.length === 0)) {
+      const member = this.#alone.shift()!;
+      const path = [...this.names, member.name];
+      await this.inputs.search.yieldIfDue();
+      const output = member.location
+        ? new BatchOutput(file, path, member.location, common!)
+        : new EachOutput(file, path);
+      const made = await output.make(call, { withContents });
+      this.#isOverQuota ||= made.isOverQuota === true;
+      // The command asks by itself for an output that does not fit.
+      if (!this.#add(member, made)) this.#open.delete(member.index);
+    }
+  }
+
+  /** False if the answer has no room for it. */
+  #add({ index, name }: Member, made: Made): boolean {
+    const { contents = "", ...rest } = made;
+    this.#bytes += contents.length + Buffer.byteLength(JSON.stringify([name, rest]));
+    if (this.#bytes >= 0.75 * BATCH_BYTES_MAX) return false;
+    this.#made.push([name, made]);
+    return this.#open.delete(index);
+  }
 }
 
 /** Undefined unless the further inputs are on this node, and short enough to be kept in memory. */
@@ -116,7 +288,7 @@ async function commonOf(
     further,
     using: locations.map(({ label }) => label),
     depends: [...depends],
-    directories: [file.outputPath, ...request.asking.shared.eachDirectories],
+    directories: [...new Set([file.outputPath, ...request.asking.shared.eachDirectories])],
     readersAbove: (input) => then(above([input]), (readers) => readers & ofFurther),
   };
 }

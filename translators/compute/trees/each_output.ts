@@ -1,4 +1,4 @@
-import type { MaybePromise, RequestContext } from "../../../9p/mod.ts";
+import { type MaybePromise, NineError, type RequestContext } from "../../../9p/mod.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import type { Evaluation } from "../evaluation.ts";
 import type { Request } from "../output.ts";
@@ -6,6 +6,11 @@ import { PipelineOutput, type Plan } from "../pipeline_output.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
 import { EachInputs } from "./each_inputs.ts";
+
+const AFTER_BATCHES = new NineError(
+  "EAGAIN",
+  "It reads outputs that are being computed: ask again afterwards",
+);
 
 /** The output for one input of a recipe with `each`. */
 export class EachOutput extends PipelineOutput {
@@ -26,6 +31,7 @@ export class EachOutput extends PipelineOutput {
   }
 
   async plan(request: Request): Promise<Plan> {
+    if (request.asking.shared.isBesideBatches) throw AFTER_BATCHES;
     const inputs = await EachInputs.of(this.file, request);
     const { recipe, search, depends } = inputs;
     const { node, path, name } = await inputs.inputOf(this.names);
