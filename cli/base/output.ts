@@ -61,13 +61,6 @@ export function note(line: string): void {
   console.error(line);
 }
 
-/** A word for a printed command. Characters that `visible` would change are written as bytes, in the shell's `$'…'`. */
-export function printedWord(word: string): string {
-  if (visible(shellWord(word)) === shellWord(word)) return shellWord(word);
-  const escape = (text: string) => utf8.encode(text).toHex().replace(/../g, "\\x$&");
-  return `$'${word.replace(/[^\w ./-]+/g, escape)}'`;
-}
-
 /** Rows as columns, two blanks apart; `right` names the columns that hold numbers. */
 export function table(rows: readonly (readonly string[])[], right: readonly number[] = []): string[] {
   // No padding follows the last column, which often holds names: it need not be measured.

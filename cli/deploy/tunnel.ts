@@ -1,6 +1,6 @@
 import { formatAddress, parseAddress } from "../../9p/mod.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
-import { shellWord } from "../base/output.ts";
+import { quoteForSh } from "../base/output.ts";
 import {
   type Channel,
   type Channels,
@@ -66,7 +66,7 @@ export class Tunnel {
     const deno = await denoOn(this.#ssh);
     if (deno === undefined) return undefined;
     const source = new Blob([await Deno.readFile(`${PROGRAM_ROOT}/cli/deploy/channels.ts`)]);
-    const folder = shellWord(
+    const folder = quoteForSh(
       await this.#ssh.run(
         ["folder=$(mktemp -d)", 'cat >"$folder/channels.ts"', 'printf %s "$folder"'],
         source,
@@ -82,7 +82,7 @@ export class Tunnel {
     };
     const settings = Object.entries(variables).map((pair) => pair.join("=")).join(" ");
     return this.#channels = await this.#ssh.multiplex(
-      `${settings} ${shellWord(deno)} run ${flags} ${folder}/channels.ts; rm -rf ${folder}`,
+      `${settings} ${quoteForSh(deno)} run ${flags} ${folder}/channels.ts; rm -rf ${folder}`,
       Object.keys(variables),
       (_request: string, channel: Channel) => connectChannel(channel, tcpAddresses(this.#ownAddresses)),
     );

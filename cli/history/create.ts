@@ -2,7 +2,7 @@ import type { Command } from "../base/command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../base/exit.ts";
 import { flushFolders } from "../folders/flush_folders.ts";
-import { print, warn } from "../base/output.ts";
+import { print, visible, warn } from "../base/output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { THIN_SNAPSHOTS } from "../../lib/text/thin_snapshots.ts";
 
@@ -18,7 +18,7 @@ async function create(volume: string, name: string, options: ConnectOptions): Pr
   await using tree = await connectToNode(options);
   const isFlushed = await flushFolders(tree, volume);
   await order(tree, ["snapshot", "create", volume, name], "/ctl");
-  print(`The snapshot is at /snap/${volume}/${name}`);
+  print(visible(`The snapshot is at /snap/${volume}/${name}`));
   if ((await volumeOf(tree, volume)).folderBytes !== undefined) warn(THIN_SNAPSHOTS);
   if (!isFlushed) throw new Exit("failed", "");
 }

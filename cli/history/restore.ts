@@ -4,7 +4,7 @@ import { whereWords } from "../../services/jobs/where_words.ts";
 import { insideOf, restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../base/exit.ts";
 import { momentText } from "../base/text/field_text.ts";
-import { print, printedWord, printLines, visible } from "../base/output.ts";
+import { print, printLines, shellWord, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
@@ -95,7 +95,7 @@ async function printUndo(
     return print("It did not exist before: to undo this, remove it");
   }
   // Without the path, it would also take back later work in the rest of the volume.
-  const words = [before, ...inside === "" ? [] : [path!.replace(/^-/, "./-")]].map(printedWord).join(" ");
+  const words = [before, ...inside === "" ? [] : [path!.replace(/^-/, "./-")]].map(shellWord).join(" ");
   print(visible(`To undo this: lux9 snapshot restore ${volume} ${words}${whereWords(options)}`));
   print(
     `That also takes back later changes of ${inside === "" ? "the whole volume" : visible(`/${inside}`)}`,

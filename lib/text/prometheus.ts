@@ -1,5 +1,7 @@
 /** The text format of Prometheus: https://prometheus.io/docs/instrumenting/exposition_formats/ */
 
+import { escapeLines } from "./escape.ts";
+
 type Labels = Readonly<Record<string, string>>;
 export type Samples = readonly (readonly [Labels, number])[];
 
@@ -18,7 +20,7 @@ function labelsText(labels: Labels): string {
   return pairs.length === 0 ? "" : `{${pairs.join(",")}}`;
 }
 
-/** Names are text: a quote or a newline in one would begin another sample. */
+/** Names are text: a quote or a newline in one would begin another sample, and a control character could steer a terminal. */
 function escapeLabel(value: string): string {
-  return value.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
+  return escapeLines(value).replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
 }

@@ -1,7 +1,7 @@
 /** The README's three uses, as an ordinary user, under each condition that people's machines have. */
 import assert from "node:assert/strict";
 import { freshProgram, toolMissing, TOOLS } from "../install/fresh_program.ts";
-import { shellWord } from "../../lib/text/shell_word.ts";
+import { quoteForSh } from "../../lib/text/shell_word.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { mustPass, testMachine, whyNoMachine } from "./machine.ts";
@@ -9,7 +9,7 @@ import { mustPass, testMachine, whyNoMachine } from "./machine.ts";
 const AS_ANN = 'setpriv --reuid=2001 --regid=2001 --clear-groups env HOME="$PWD/ann"';
 const GIB = 1024 ** 3;
 const restricted = (conditions: string) =>
-  `${shellWord(Deno.execPath())} run -A --no-config "$CHECKOUT/tests/conditions/restrict.ts" ${conditions}`;
+  `${quoteForSh(Deno.execPath())} run -A --no-config "$CHECKOUT/tests/conditions/restrict.ts" ${conditions}`;
 
 /** Each condition has a command that imposes it on the command that follows. */
 const CHEAP = {
@@ -59,7 +59,7 @@ for (const name of ["npm 6.14", "pip 9 on Python 3.6", "Deno"] as const) {
         const { code, stderr } = await program.run(["version"]);
         assert.equal(code, 0, stderr);
         await using machine = testMachine(folder);
-        const path = shellWord(`${program.root}:${program.env.PATH}`);
+        const path = quoteForSh(`${program.root}:${program.env.PATH}`);
         await mustPass(machine, `chown -Rh 2001:2001 fresh; ${AS_ANN} PATH=${path} sh three_uses.sh`);
       }),
   );

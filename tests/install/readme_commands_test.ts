@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
-import { shellWord } from "../../lib/text/shell_word.ts";
+import { quoteForSh } from "../../lib/text/shell_word.ts";
 import { matches, SHOWN_INVITATION } from "../docs/masks.ts";
 import { ROOT } from "../docs/page.ts";
 import { sessionsOf } from "../docs/session.ts";
@@ -119,13 +119,13 @@ interopTest("the README's commands work as it describes", missing, () =>
     function runOn(host: string, script: string): Promise<{ exit: number; printed: string }> {
       const home = host === "alpha" ? folder : `${folder}/${host}`;
       // `deno task` would first download the packages, and these hosts have no internet.
-      const packages = shellWord(Deno.env.get("DENO_DIR") ?? `${ROOT}/.lux9/deno-dir`);
+      const packages = quoteForSh(Deno.env.get("DENO_DIR") ?? `${ROOT}/.lux9/deno-dir`);
       const inHome = `mkdir -p "$HOME"; cd "$(cat ~/place 2>/dev/null || echo ~)"\n${script}`;
       return hosts.run(
-        `DENO_DIR=${packages} HOME=${shellWord(home)} CHECKOUT=${shellWord(ROOT)} PATH="$PATH":${
-          shellWord(path.join(":"))
+        `DENO_DIR=${packages} HOME=${quoteForSh(home)} CHECKOUT=${quoteForSh(ROOT)} PATH="$PATH":${
+          quoteForSh(path.join(":"))
         } ` +
-          `${host === "alpha" ? "nsenter --net=/run/netns/box " : ""}sh -ec ${shellWord(inHome)}`,
+          `${host === "alpha" ? "nsenter --net=/run/netns/box " : ""}sh -ec ${quoteForSh(inHome)}`,
       );
     }
 

@@ -1,6 +1,6 @@
 /** Two fresh nodes are set up and used in Chromium. They get no command but `up` and `open`. */
 import { findTool } from "../../cli/base/system_tools.ts";
-import { shellWord } from "../../lib/text/shell_word.ts";
+import { quoteForSh } from "../../lib/text/shell_word.ts";
 import { Network, networkMissing } from "../mesh/network.ts";
 import { ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
@@ -24,7 +24,7 @@ browserTest("the page: from two fresh nodes to a synced and backed-up folder", a
     const folder = `${network.folder}/${host}`;
     const chromium = `${folder}-chromium`;
     await Deno.mkdir(folder);
-    const command = [...before, findTool("chromium")!].map(shellWord).join(" ");
+    const command = [...before, findTool("chromium")!].map(quoteForSh).join(" ");
     await Deno.writeTextFile(chromium, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o700 });
     const signInUrl = async () => (await ok("open", "--print", "--home", home)).trim();
     const ownerToken = async () => (await new Tokens(httpFolder(home)).create({ kind: "token" })).text;

@@ -147,6 +147,7 @@ const LONG_DATA_SUITES: readonly string[] = [
   "tests/thin/model_test.ts",
   "tests/vaults/archive_random_test.ts",
   "tests/vaults/archive_years_test.ts",
+  "tests/vaults/backup_folders/busy_test.ts",
   "tests/vaults/backup_folders/coverage_test.ts",
   "tests/vaults/backup_folders/interrupted_first_test.ts",
   "tests/vaults/backup_folders/second_machine_test.ts",

@@ -1,6 +1,6 @@
 import type { Tree } from "../../../9p/client_only.ts";
 import { HIDING_XATTR } from "../../../servers/computed/xattrs.ts";
-import { printedWord, visible } from "../output.ts";
+import { shellWord, visible } from "../output.ts";
 
 /** The warning for a stored file that hides a recipe's output, or that lies in a folder which does. */
 export async function hidingWarning(tree: Tree, given: string): Promise<string | undefined> {
@@ -9,7 +9,7 @@ export async function hidingWarning(tree: Tree, given: string): Promise<string |
   if (!value?.length) return undefined;
   const path = new TextDecoder().decode(value);
   return `${visible(path)} is stored, and hides the output of the recipe ${visible(path)}.fn. ` +
-    `To bring the output back: lux9 mv ${printedWord(path)} ${printedWord(`${path}.stored`)}`;
+    `To bring the output back: lux9 mv ${shellWord(path)} ${shellWord(`${path}.stored`)}`;
 }
 
 async function readAttribute(tree: Tree, path: string): Promise<Uint8Array> {

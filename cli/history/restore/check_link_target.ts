@@ -3,7 +3,7 @@ import { compareEntries, type Past, pathAt, type Source } from "../../../faces/c
 import { joinPath } from "../../../os/mod.ts";
 import { whereWords } from "../../../services/jobs/where_words.ts";
 import { Exit } from "../../base/exit.ts";
-import { note, printedWord, visible } from "../../base/output.ts";
+import { note, shellWord, visible } from "../../base/output.ts";
 import type { ConnectOptions } from "../../base/connect.ts";
 
 /** An unchanged symbolic link may lead to changed contents, and `lux9 history` lists their versions under its name. */
@@ -19,7 +19,7 @@ export async function checkLinkTarget(
   const path = target.startsWith("/") ? target : joinPath(past.path, "..", target);
   const message = visible(
     `${past.path} is a symbolic link, and is unchanged. To restore its target: ` +
-      `lux9 restore ${printedWord(path)} ${printedWord(when)}${whereWords(options)}`,
+      `lux9 restore ${shellWord(path)} ${shellWord(when)}${whereWords(options)}`,
   );
   // The link may dangle, loop or leave the volume.
   const [then, now] = await Promise.all(

@@ -14,7 +14,7 @@ import {
 import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import { whereWords } from "../../../services/jobs/where_words.ts";
-import { note, printedWord, visible, warn } from "../../base/output.ts";
+import { note, shellWord, visible, warn } from "../../base/output.ts";
 import { counted } from "../../../lib/text/counted.ts";
 import type { ConnectOptions } from "../../base/connect.ts";
 import { momentText } from "../../base/text/field_text.ts";
@@ -62,7 +62,7 @@ function warnOfWrongClock({ moments, path, volume }: Past, chosen: Moment, optio
     `A clock was wrong, so that state may be from after the time that you named. The one before it is dated ${
       momentText(before.time)
     }, ` +
-      `and is at /snap/${volume}/${before.name}. To see all versions: lux9 history ${printedWord(path)}${
+      `and is at /snap/${volume}/${before.name}. To see all versions: lux9 history ${shellWord(path)}${
         whereWords(options)
       }`,
   ));
@@ -77,7 +77,7 @@ async function explainFile(
   const versions = await latestVersions(files, past);
   const indexOf = (wanted: FileInfo): number => versions.findIndex(({ info }) => isSameVersion(info, wanted));
   const command = (name: string, ...words: string[]): string =>
-    ["lux9", name, printedWord(past.path), ...words].join(" ") + whereWords(options);
+    ["lux9", name, shellWord(past.path), ...words].join(" ") + whereWords(options);
   const at = indexOf(chosen);
   const number = at < 0 ? "" : ` (${versions[at].number})`;
   note(visible(
@@ -146,9 +146,9 @@ async function explainFolder(
     if (left.length > NAMED_MAX) names.push("…");
     // A second restore searches only the latest changes, which a long removal has used up.
     const advice = past.moments.length < CHANGES_MAX - 1
-      ? `Once the folder is back, this restores removed files too: lux9 restore ${printedWord(past.path)}`
+      ? `Once the folder is back, this restores removed files too: lux9 restore ${shellWord(past.path)}`
       : `Name an earlier time for all of them, or restore one by its path: lux9 restore ${
-        printedWord(past.path + left[0])
+        shellWord(past.path + left[0])
       }`;
     warn(visible(
       `That leaves out ${counted(left.length, "name")} removed earlier (${names.join(", ")}). ${advice}${

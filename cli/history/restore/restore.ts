@@ -8,7 +8,7 @@ import { transfer } from "../../copy/transfer.ts";
 import { Exit } from "../../base/exit.ts";
 import { TIMES_HELP } from "../moment.ts";
 import { interruptible } from "../../base/interrupt.ts";
-import { note, print, printedWord, printJson, printLines, visible } from "../../base/output.ts";
+import { note, print, printJson, printLines, shellWord, visible } from "../../base/output.ts";
 import { counted } from "../../../lib/text/counted.ts";
 import { locate, treePath } from "../../base/paths/locate.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../../base/connect.ts";
@@ -121,7 +121,7 @@ async function restore(
   if (versioned && !await ignoreErrno(["ENOENT", "EOPNOTSUPP"], historyOf(tree, path))) {
     [, path, when] = versioned;
   }
-  const argumentsText = (words: readonly string[]) => words.map(printedWord).join(" ") + whereWords(options);
+  const argumentsText = (words: readonly string[]) => words.map(shellWord).join(" ") + whereWords(options);
   const job = new RestoreJob({
     files,
     isOwner: true,
@@ -178,7 +178,7 @@ async function inPlace(
   }
   const before = await job.save(plan);
   const isClear = await treePath(path, options, USE).then((found) => found === path, () => false);
-  const undo = `lux9 restore ${printedWord(isClear ? path : `/${path}`)} ${before} --exact${
+  const undo = `lux9 restore ${shellWord(isClear ? path : `/${path}`)} ${before} --exact${
     changes.length > 1 ? " --yes" : ""
   }${whereWords(options)}`;
   const applied = await interruptible(() => "Stopped", (signal) => job.apply(plan, signal)).catch(
