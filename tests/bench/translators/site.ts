@@ -14,7 +14,7 @@ import { inFolder } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { untilIdle } from "../idle.ts";
 import { cpuName, median, table } from "../report.ts";
-import { LAUNCHER } from "../../../os/mod.ts";
+import { bundledLauncher } from "../bundled_launcher.ts";
 import { preparePython } from "../../translators/python_home.ts";
 import { confinedProcesses, memoryOf } from "./confined_processes.ts";
 import { countedRequests } from "./counted_requests.ts";
@@ -38,8 +38,8 @@ const { values } = parseArgs({
     only: { type: "string" },
     /** Measures only the first build of the example. */
     first: { type: "boolean" },
-    /** The launchers of the versions to compare, such as two bundled programs. Each gets its own table. */
-    launcher: { type: "string", multiple: true, default: [LAUNCHER] },
+    /** The launchers of the versions to compare, instead of this checkout's bundled program. Each gets its own table. */
+    launcher: { type: "string", multiple: true },
   },
 });
 
@@ -263,7 +263,10 @@ async function withEleventy(folder: string): Promise<Map<string, number>> {
 }
 
 await inFolder(async (top) => {
-  const sides = values.launcher.map((launcher) => ({ launcher, ours: [] as Map<string, number>[] }));
+  const sides = (values.launcher ?? [await bundledLauncher()]).map((launcher) => ({
+    launcher,
+    ours: [] as Map<string, number>[],
+  }));
   const theirs: Map<string, number>[] = [];
   for (let round = 0; round < Number(values.rounds); round++) {
     theirs.push(await withEleventy(`${top}/eleventy-${round}`));

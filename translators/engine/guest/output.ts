@@ -2,19 +2,25 @@ import { dirname } from "node:path";
 import { writeAllSync } from "../../../lib/io/write_all.ts";
 
 /** How often a reader hears of more, ms. */
-const PROGRESS_MS = 10;
-/** Size of the write buffer for the file. */
+export const PROGRESS_MS = 10;
+/** Size of the write buffer for a file. */
 const GATHER_BYTES = 64 * 1024;
 
 type Spool = Pick<Deno.FsFile, "writeSync" | "close">;
 
 /** The files for long outputs. */
 export interface Spools {
+  /** Shorter writes are gathered up to this size. */
+  readonly gatherBytes: number;
   open(path: string): Spool;
   remove(path: string): void;
 }
 
-const ON_DISK: Spools = { open: openSpool, remove: (path) => Deno.removeSync(path) };
+const ON_DISK: Spools = {
+  gatherBytes: GATHER_BYTES,
+  open: openSpool,
+  remove: (path) => Deno.removeSync(path),
+};
 
 /** Where a guest's output goes: into memory at first, and to the spool file once there is more. Lives in the Worker. */
 export class Output {
@@ -41,17 +47,30 @@ export class Output {
   }
 
   write(bytes: Uint8Array): void {
-    if (this.#file === undefined && this.#used + bytes.length > this.#inlineMax) this.#spill();
-    if (this.#file === undefined) return this.#keep(bytes, this.#inlineMax);
-    if (this.#used + bytes.length <= GATHER_BYTES) return this.#keep(bytes, GATHER_BYTES);
+    if (this.#file === undefined) {
+      if (this.#used + bytes.length <= this.#inlineMax) return this.#keep(bytes, this.#inlineMax);
+      return this.#spill(bytes);
+    }
+    const { gatherBytes } = this.#spools;
+    if (this.#used + bytes.length <= gatherBytes) return this.#keep(bytes, gatherBytes);
     this.#flush();
-    if (bytes.length < GATHER_BYTES / 4) return this.#keep(bytes, GATHER_BYTES);
+    if (bytes.length < gatherBytes) return this.#keep(bytes, gatherBytes);
     writeAllSync(this.#file, bytes);
     this.#written += bytes.length;
     this.#tell();
   }
 
-  /** Flushes the output to its readers while the guest sleeps or reads. */
+  /** Whether its readers know of all that they could read. */
+  get isSettled(): boolean {
+    return this.#file === undefined || this.#told === this.bytes;
+  }
+
+  /** For a guest that computes or waits for input, and may not write again soon. */
+  settleIfDue(): void {
+    if (!this.isSettled && performance.now() - this.#toldAt >= PROGRESS_MS) this.settle();
+  }
+
+  /** Flushes the output to its readers. */
   settle(): void {
     if (this.#file === undefined) return;
     if (this.#used > 0) this.#flush();
@@ -93,9 +112,13 @@ export class Output {
     this.#used = end;
   }
 
-  #spill(): void {
+  /** The first report has more than `inlineMax` bytes, so that a reader can begin with a whole chunk. */
+  #spill(bytes: Uint8Array): void {
     this.#file = this.#spools.open(this.#path);
-    this.#flush();
+    for (const part of [this.#kept.subarray(0, this.#used), bytes]) writeAllSync(this.#file, part);
+    this.#written = this.#used + bytes.length;
+    this.#used = 0;
+    this.#tell();
   }
 
   #flush(): void {

@@ -28,6 +28,8 @@ function serve(path: string): never {
   const scripts = new SentScripts();
   let run = 0;
   const spools: Spools = {
+    // Each message costs the node far more than a copy costs this process.
+    gatherBytes: PIECE_BYTES_MAX,
     open: () => ({
       writeSync(bytes) {
         const piece = bytes.subarray(0, PIECE_BYTES_MAX);

@@ -1,4 +1,5 @@
 import { FrameReader } from "../../../lib/io/frame_reader.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 import { c, errno, POLLIN } from "../../../os/libc/mod.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
 import type { Answer, Line } from "../protocol/control.ts";
@@ -36,6 +37,7 @@ export class SocketLine implements Line {
     for (let at = 0; at < frame.length;) {
       at += retried(() => c.write(STDOUT, frame.subarray(at), frame.length - at));
     }
+    freeNow(frame);
   }
 
   isStopped(run: number): boolean {
