@@ -5,12 +5,15 @@ import { PathOutput } from "../pipeline_output.ts";
 import type { Output } from "../output.ts";
 import type { Listed, OpenTree } from "./tree.ts";
 
-const BYTES_MAX = 256 * 1024;
+/** The size of a block of tar, up to an archive of 256 MiB. */
+const BYTES_MAX = 1024 * 1024;
 
 export interface Block {
   readonly listed: Listed;
   readonly key: string;
   readonly bytes: Uint8Array;
+  /** Of the bytes. */
+  readonly hash: string;
 }
 
 /**
@@ -26,7 +29,11 @@ export class LastBlock {
     const { inputs: { list }, evaluations, module } = listed;
     if (!(this.source instanceof PathOutput) || evaluations.length > 1 || list.length > 1) return;
     if (result.size > BYTES_MAX || list[0].stamp === undefined || module.grants.length > 0) return;
-    this.#kept = new WeakRef({ listed, key, module, inputHash: list[0].hash, bytes: await result.whole() });
+    const { hash } = result.about;
+    const before = this.#kept?.deref();
+    // A recipe that takes all members comes here for each of them.
+    const bytes = before?.hash === hash ? before.bytes : await result.whole();
+    this.#kept = new WeakRef({ listed, key, hash, module, inputHash: list[0].hash, bytes });
   }
 
   /** Undefined if the archive or the module has changed. The archive is opened as the user who asks. */
