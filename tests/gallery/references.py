@@ -110,6 +110,10 @@ def make_pictures(folder):
         picture.save(f"{folder}/{name}", exif=exif)
     picture.convert("CMYK").save(f"{folder}/cmyk.jpeg")
     picture.convert("L").save(f"{folder}/progressive.jpeg", progressive=True)
+    # These are decoded at an eighth or a quarter of their size.
+    picture.resize((1001, 667)).save(f"{folder}/eighth.jpeg", exif=exif)
+    picture.resize((333, 500)).convert("L").save(f"{folder}/quarter.jpeg", progressive=True)
+    names += ["eighth.jpeg", "quarter.jpeg"]
     picture.putalpha(ramp.resize(picture.size))
     picture.save(f"{folder}/alpha.png")
     picture.save(f"{folder}/alpha.webp", lossless=True)

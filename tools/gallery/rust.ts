@@ -19,8 +19,8 @@ export async function buildRust(name: string, place: Place): Promise<string> {
   const target = join(place.work, "cargo-target");
   await run(["cargo", "fetch", "--quiet", "--locked", "--target", RUST_TARGET], place.gallery);
   const { packages } = await metadata(place.gallery);
-  const profile = packages.find((one) => isOwn(one, place) && one.name === name)?.metadata?.profile ??
-    "release";
+  const own = packages.find((one) => isOwn(one, place) && one.name === name)?.metadata;
+  const profile = own?.profile ?? "release";
   const compilesC = (await packagesOf(name, "normal,build", place)).some((one) => one.startsWith("cc v"));
   const flags = [FEATURES, ...await remaps(packages, place)];
   await run(
@@ -28,6 +28,7 @@ export async function buildRust(name: string, place: Place): Promise<string> {
     place.gallery,
     {
       ...compilesC ? await zigForCrates(profile, place) : {},
+      ...own?.cflags ? { CFLAGS_wasm32_wasip1: own.cflags } : {},
       ...name === "jq" ? { LIBJQ_FOLDER: await buildLibjq(place) } : {},
       CARGO_TARGET_DIR: target,
       // Takes precedence over all other places for flags.
@@ -110,8 +111,8 @@ interface Package {
   license: string | null;
   authors: string[];
   manifest_path: string;
-  /** `[package.metadata]`: a module may name a profile of the workspace other than `release`. */
-  metadata: { profile?: string } | null;
+  /** `[package.metadata]`: a module may name a profile of the workspace other than `release`, and flags for its C code. */
+  metadata: { profile?: string; cflags?: string } | null;
 }
 
 async function metadata(folder: string): Promise<Metadata> {

@@ -1,5 +1,7 @@
 //! Joins accents with their letters. TeX draws an accent as a glyph of its own, just before or after the letter.
 
+use std::rc::Rc;
+
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::{canonical_combining_class, is_combining_mark};
 
@@ -16,6 +18,9 @@ const SHORT_STROKE: char = '\u{337}';
 const LONG_STROKE: char = '\u{338}';
 
 pub fn joined(glyphs: Vec<Placed>) -> Vec<Placed> {
+    if glyphs.iter().all(|glyph| mark_of(&glyph.text).is_none()) {
+        return glyphs;
+    }
     let mut kept: Vec<Placed> = Vec::with_capacity(glyphs.len());
     for mut glyph in glyphs {
         if let Some(letter) = kept.last_mut()
@@ -57,6 +62,9 @@ fn mark_on(letter: &Placed, accent: &Placed) -> Option<char> {
 }
 
 fn mark_of(text: &str) -> Option<char> {
+    if matches!(text.as_bytes(), [b'a'..=b'z' | b' ']) {
+        return None;
+    }
     let mut letters = text.chars();
     Some(match letters.next().filter(|_| letters.next().is_none())? {
         '`' | 'ˋ' => '\u{300}',
@@ -79,9 +87,9 @@ fn mark_of(text: &str) -> Option<char> {
     })
 }
 
-fn add_mark(text: &mut String, mark: char) {
+fn add_mark(text: &mut Rc<str>, mark: char) {
     let is_above = canonical_combining_class(mark) == ABOVE;
-    *text = match (text.as_str(), mark) {
+    let joined: String = match (&**text, mark) {
         ("l", SHORT_STROKE) => "ł".into(),
         ("L", SHORT_STROKE) => "Ł".into(),
         // The accent takes the place of the dot.
@@ -89,4 +97,5 @@ fn add_mark(text: &mut String, mark: char) {
         ("ȷ", _) if is_above => ['j', mark].into_iter().nfc().collect(),
         _ => text.chars().chain([mark]).nfc().collect(),
     };
+    *text = joined.into();
 }

@@ -1,10 +1,14 @@
 //! Collects the glyphs of a page, and ignores all other drawing.
 
+use std::rc::Rc;
+
 use hayro_interpret::font::{Glyph, GlyphRun};
 use hayro_interpret::hayro_cmap::{BfString, WritingMode};
 use hayro_interpret::hayro_syntax::object::{self, Dict};
 use hayro_interpret::kurbo::{BezPath, Point, Rect, Vec2};
 use hayro_interpret::{BlendMode, ClipPath, Device, DrawMode, DrawProps, Image, ImageDrawProps, SoftMask};
+
+use rustc_hash::FxHashMap;
 
 use crate::overprint::Drawn;
 use crate::text_string::decode;
@@ -16,7 +20,7 @@ const TEX_MARKS: [u32; 9] = [42, 132, 133, 136, 151, 167, 169, 174, 182];
 
 #[derive(Clone)]
 pub struct Placed {
-    pub text: String,
+    pub text: Rc<str>,
     pub start: Point,
     pub end: Point,
     /// Along the line, of length 1.
@@ -28,6 +32,30 @@ pub struct Placed {
     pub may_be_unit: bool,
 }
 
+/// What a font says about one of its codes.
+struct Letter {
+    text: Rc<str>,
+    /// The first character, unless it is unknown.
+    known: Option<char>,
+    width: f64,
+}
+
+impl Letter {
+    fn of(glyph: &Glyph) -> Self {
+        let width = match glyph {
+            Glyph::Outline(glyph) => glyph.advance_width(),
+            Glyph::Type3(glyph) => glyph.advance_width(),
+        };
+        let text: Rc<str> = match glyph.as_unicode() {
+            Some(BfString::Char(letter)) => Rc::from(&*letter.encode_utf8(&mut [0; 4])),
+            Some(BfString::String(text)) => text.into(),
+            None => "\u{fffd}".into(),
+        };
+        let known = text.chars().next().filter(|letter| *letter != char::REPLACEMENT_CHARACTER);
+        Self { text, known, width: width.map_or(EM / 2.0, f64::from) }
+    }
+}
+
 #[derive(Default)]
 pub struct Glyphs {
     pub placed: Vec<Placed>,
@@ -35,6 +63,8 @@ pub struct Glyphs {
     pub has_graphics: bool,
     page: Rect,
     drawn: Drawn,
+    /// By code, for the current run. A run has one font, and asking that is slow.
+    letters: FxHashMap<u32, Letter>,
     /// For each open marked section: the text that its glyphs stand for, and the first of them.
     sections: Vec<Option<(String, usize)>>,
 }
@@ -47,23 +77,17 @@ impl Glyphs {
 
 impl Device<'_> for Glyphs {
     fn draw_glyph_run(&mut self, run: &GlyphRun<'_, '_>, props: DrawProps<'_>, mode: &DrawMode) {
-        let mut letters = Vec::new();
+        self.letters.clear();
+        let mut letters = Vec::with_capacity(run.glyphs().len());
         for glyph in run.glyphs() {
             let transform = props.transform * glyph.transform();
             let start = transform * Point::ZERO;
             let size = (transform * Point::new(0.0, EM) - start).hypot();
-            let width = match &**glyph {
-                Glyph::Outline(glyph) => glyph.advance_width(),
-                Glyph::Type3(glyph) => glyph.advance_width(),
-            };
+            let Letter { text, known, width } =
+                self.letters.entry(glyph.char_code()).or_insert_with(|| Letter::of(glyph));
             let (forward, advance) = match run.writing_mode() {
-                WritingMode::Horizontal => (Vec2::new(1.0, 0.0), width.map_or(EM / 2.0, f64::from)),
+                WritingMode::Horizontal => (Vec2::new(1.0, 0.0), *width),
                 WritingMode::Vertical => (Vec2::new(0.0, -1.0), EM),
-            };
-            let text: String = match glyph.as_unicode() {
-                Some(BfString::Char(letter)) => letter.into(),
-                Some(BfString::String(text)) => text,
-                None => char::REPLACEMENT_CHARACTER.into(),
             };
             let direction = (transform * forward.to_point() - start).normalize();
             let end = transform * (forward * advance).to_point();
@@ -71,9 +95,8 @@ impl Device<'_> for Glyphs {
             if !self.page.inflate(size, size).contains(start) {
                 continue;
             }
-            let known = text.chars().next().filter(|letter| *letter != char::REPLACEMENT_CHARACTER);
             let placed = Placed {
-                text,
+                text: text.clone(),
                 start,
                 end,
                 direction,
@@ -85,7 +108,7 @@ impl Device<'_> for Glyphs {
             };
             letters.push((known.map_or(glyph.char_code(), u32::from), placed));
         }
-        self.placed.extend(self.drawn.without_copies(letters));
+        self.drawn.add_without_copies(letters, &mut self.placed);
     }
 
     fn begin_marked_content(&mut self, _: &[u8], properties: Option<&Dict<'_>>) {
@@ -101,7 +124,7 @@ impl Device<'_> for Glyphs {
         if let Some((text, first)) = self.sections.pop().flatten()
             && let [head, .., last] | [head @ last] = &self.placed[first..]
         {
-            let whole = Placed { text, end: last.end, ..*head };
+            let whole = Placed { text: text.into(), end: last.end, ..*head };
             self.placed.splice(first.., [whole]);
         }
     }

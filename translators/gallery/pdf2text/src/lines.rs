@@ -40,7 +40,7 @@ fn line_text(line: &[Placed]) -> String {
         // Programs draw such text in either order.
         glyphs.sort_by(|a, b| along(a.start).total_cmp(&along(b.start)));
     }
-    let mut parts: Vec<&str> = Vec::new();
+    let mut parts: Vec<&str> = Vec::with_capacity(2 * line.len());
     let mut reached: Option<f64> = None;
     for glyph in glyphs {
         let gap = reached.map_or(0.0, |reached| (along(glyph.start) - reached) / glyph.size);
@@ -55,8 +55,8 @@ fn line_text(line: &[Placed]) -> String {
     if has_right_to_left {
         to_reading_order(&mut parts);
     }
-    let mut text = String::new();
-    for letter in parts.concat().chars() {
+    let mut text = String::with_capacity(parts.len());
+    for letter in parts.iter().flat_map(|part| part.chars()) {
         match letter {
             'ﬀ'..='ﬆ' => {
                 text += ["ff", "fi", "fl", "ffi", "ffl", "st", "st"][letter as usize - 'ﬀ' as usize]

@@ -1,6 +1,10 @@
 //! Finds text that is drawn several times and seen once: mock bold, outlines, shadows, and OCR over real text.
 
-use std::collections::HashMap;
+use std::f64::consts::SQRT_2;
+use std::iter::successors;
+
+use hayro_interpret::kurbo::Rect;
+use rustc_hash::FxHashMap;
 
 use crate::glyphs::Placed;
 use crate::lines::is_same_line;
@@ -11,34 +15,71 @@ const ACROSS_MAX: f64 = 0.2;
 
 /// The glyphs of a page, by their letter and their square of a grid.
 #[derive(Default)]
-pub struct Drawn(HashMap<(u32, i32, i32), Vec<Placed>>);
+pub struct Drawn {
+    /// The last glyph of each square.
+    squares: FxHashMap<(u32, i32, i32), usize>,
+    glyphs: Vec<(u32, Placed)>,
+    /// For each glyph that is in the grid, the one before it in its square. The others enter when they are needed.
+    earlier: Vec<Option<usize>>,
+    /// Around the starts of all glyphs.
+    area: Option<Rect>,
+}
 
 impl Drawn {
     /// A word over earlier text stays or goes as a whole: 1300 over 1200 must not become 3.
-    pub fn without_copies(&mut self, mut run: Vec<(u32, Placed)>) -> Vec<Placed> {
-        let mut own = Self::default();
-        run.retain(|(letter, glyph)| own.insert(*letter, glyph));
-        let is_blank = |glyph: &Placed| glyph.text.trim().is_empty();
-        run.chunk_by(|(_, a), (_, b)| !is_blank(a) && !is_blank(b))
+    pub fn add_without_copies(&mut self, mut run: Vec<(u32, Placed)>, kept: &mut Vec<Placed>) {
+        if !run.array_windows().all(|[(_, a), (_, b)]| is_further(a, b)) {
+            let mut own = Self::default();
+            run.retain(|(letter, glyph)| own.insert(*letter, glyph));
+        }
+        let Some((_, first)) = run.first() else { return };
+        let area = run
+            .iter()
+            .fold(Rect::from_points(first.start, first.start), |area, (_, glyph)| area.union_pt(glyph.start));
+        let reach = (ALONG_MAX + ACROSS_MAX) * run.iter().fold(0.0, |size, (_, glyph)| glyph.size.max(size));
+        let before = self.area.replace(self.area.map_or(area, |before| before.union(area)));
+        // Most lines lie below all earlier ones.
+        if before.is_none_or(|before| !before.inflate(reach, reach).overlaps(area)) {
+            kept.extend(run.iter().map(|(_, glyph)| glyph.clone()));
+            self.glyphs.append(&mut run);
+            return;
+        }
+        let is_blank = |glyph: &Placed| glyph.text.chars().all(char::is_whitespace);
+        for word in run.chunk_by(|(_, a), (_, b)| !is_blank(a) && !is_blank(b)) {
             // Not `any`, which would stop inserting at the first new glyph.
-            .filter(|word| word.iter().filter(|(letter, glyph)| self.insert(*letter, glyph)).count() > 0)
-            .flat_map(|word| word.iter().map(|(_, glyph)| glyph.clone()))
-            .collect()
+            if word.iter().filter(|(letter, glyph)| self.insert(*letter, glyph)).count() > 0 {
+                kept.extend(word.iter().map(|(_, glyph)| glyph.clone()));
+            }
+        }
     }
 
     /// False for a copy of an earlier glyph.
     fn insert(&mut self, letter: u32, glyph: &Placed) -> bool {
-        let side = glyph.size.log2().round().exp2();
-        let square = |place: f64| (place / side).floor() as i32;
-        let near = |place: f64| square(place - side / 2.0)..=square(place + side / 2.0);
-        let (x, y) = glyph.start.into();
-        let squares = near(x).flat_map(|x| near(y).map(move |y| (letter, x, y))).take(4);
-        if squares.filter_map(|key| self.0.get(&key)).flatten().any(|first| is_copy(first, glyph)) {
-            return false;
+        for (at, (letter, glyph)) in self.glyphs.iter().enumerate().skip(self.earlier.len()) {
+            self.earlier.push(self.squares.insert(square(*letter, glyph, 0.0, 0.0), at));
         }
-        self.0.entry((letter, square(x), square(y))).or_default().push(glyph.clone());
-        true
+        let has_original = [(-0.5, -0.5), (-0.5, 0.5), (0.5, -0.5), (0.5, 0.5)].into_iter().any(|(x, y)| {
+            let last = self.squares.get(&square(letter, glyph, x, y)).copied();
+            successors(last, |at| self.earlier[*at]).any(|at| is_copy(&self.glyphs[at].1, glyph))
+        });
+        if !has_original {
+            self.glyphs.push((letter, glyph.clone()));
+        }
+        !has_original
     }
+}
+
+/// The square of a point that lies so many squares beside the glyph's start.
+#[inline]
+fn square(letter: u32, glyph: &Placed, x: f64, y: f64) -> (u32, i32, i32) {
+    // The power of two that is nearest to the size, by clearing the mantissa.
+    let side = f64::from_bits((glyph.size * SQRT_2).to_bits() >> 52 << 52);
+    (letter, (glyph.start.x / side + x).floor() as i32, (glyph.start.y / side + y).floor() as i32)
+}
+
+/// Whether a run of one font goes on too far for a copy.
+fn is_further(a: &Placed, b: &Placed) -> bool {
+    a.direction.dot(b.direction) > 0.999_999 && a.direction.dot(b.start - a.start) > 1.2 * ALONG_MAX * a.size
 }
 
 fn is_copy(first: &Placed, second: &Placed) -> bool {

@@ -199,13 +199,12 @@ impl<'a> Column<'a> {
 
     pub fn stored(&self, cell: Cell<'a>) -> ValueRef<'a> {
         let text = ValueRef::Text(cell.text.as_bytes());
+        let is_figure = cell.text.starts_with(|first: char| first.is_ascii_digit());
         match self.storage {
             _ if cell.form == Form::Null => ValueRef::Null,
             Storage::Text | Storage::Dates => text,
-            Storage::Integer | Storage::Real | Storage::Spelled(..) if cell.text.trim().is_empty() => {
-                ValueRef::Null
-            }
-            _ if self.skips_placeholders && is_missing(cell.text.trim()) => ValueRef::Null,
+            Storage::Integer | Storage::Real | Storage::Spelled(..) if is_blank(cell.text) => ValueRef::Null,
+            _ if self.skips_placeholders && !is_figure && is_missing(cell.text.trim()) => ValueRef::Null,
             Storage::Spelled(..) => text,
             storage => match cell.literal().and_then(|literal| number(&literal)) {
                 Some(ValueRef::Integer(whole)) if storage == Storage::Real => ValueRef::Real(whole as f64),
@@ -228,7 +227,7 @@ impl<'a> Column<'a> {
             .clone()
             .into_iter()
             .flat_map(|(table, at)| table.column(at))
-            .filter(|cell| !cell.text.trim().is_empty())
+            .filter(|cell| !is_blank(cell.text))
     }
 
     fn types(&self) -> impl Iterator<Item = Type> {
@@ -247,8 +246,9 @@ impl<'a> Column<'a> {
                 has_text = true;
                 continue;
             };
-            is_too_long |=
-                (literal.len() > DIGITS_MAX || literal.contains(['e', 'E'])) && number(&literal).is_none();
+            is_too_long |= (literal.len() > DIGITS_MAX
+                || literal.bytes().any(|byte| matches!(byte, b'e' | b'E')))
+                && number(&literal).is_none();
             if storage != Storage::Real {
                 storage = if matches!(number(&literal), Some(ValueRef::Real(_))) {
                     Storage::Real
@@ -268,10 +268,15 @@ impl<'a> Column<'a> {
         self.note_differing_files(uses);
         let is_respelled = |cell: &Cell<'a>| match self.stored(*cell) {
             ValueRef::Integer(_) => !data::json::is_number(cell.text.as_bytes()) || cell.text == "-0",
-            ValueRef::Real(number) => !is_plain_real(cell.text) && real_text(number) != cell.text,
+            ValueRef::Real(number) => real_text(number) != cell.text,
             _ => false,
         };
-        let respelled = self.cells().find(is_respelled);
+        let is_plain = |cell: &Cell| match (self.storage, cell.kind) {
+            (Storage::Integer, _) => is_digits(cell.text) && !cell.text.starts_with('0'),
+            (_, Type::Number('.', _)) => is_plain_real(cell.text),
+            _ => false,
+        };
+        let respelled = self.cells().filter(|cell| !is_plain(cell)).find(is_respelled);
         let Some(example) = respelled.or_else(|| self.cells().find(|cell| cell.form == Form::JsonString))
         else {
             return;
@@ -488,7 +493,7 @@ pub fn compare_spelled(kind: Type, is_exact: bool, a: &str, b: &str) -> Ordering
 fn number(literal: &str) -> Option<ValueRef<'static>> {
     match literal {
         "true" | "false" => Some(ValueRef::Integer((literal == "true").into())),
-        _ if literal.contains(['.', 'e', 'E']) => {
+        _ if literal.bytes().any(|byte| matches!(byte, b'.' | b'e' | b'E')) => {
             literal.parse().ok().filter(|real: &f64| real.is_finite()).map(ValueRef::Real)
         }
         _ => literal.parse().ok().map(ValueRef::Integer),
@@ -500,12 +505,21 @@ fn is_plain_real(text: &str) -> bool {
     let Some((whole, fraction)) = text.strip_prefix('-').unwrap_or(text).split_once('.') else {
         return false;
     };
-    let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     text.len() <= 15
         && is_digits(whole)
         && is_digits(fraction)
         && !fraction.ends_with('0')
         && (!whole.starts_with('0') || (whole == "0" && !fraction.starts_with("000")))
+}
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Most cells show at their first byte that they are not.
+#[inline]
+fn is_blank(text: &str) -> bool {
+    !text.as_bytes().first().is_some_and(u8::is_ascii_graphic) && text.trim().is_empty()
 }
 
 fn bits(value: ValueRef) -> Option<u64> {
@@ -519,6 +533,9 @@ fn bits(value: ValueRef) -> Option<u64> {
 
 /// One figure with a short unit at most, as `12 kg`, `Rs 50`, `5%` or `007`; no ISO date, and no name such as `a1`.
 fn is_like_amount(text: &str) -> bool {
+    if !text.bytes().any(|byte| byte.is_ascii_digit()) {
+        return false;
+    }
     let figure = text.trim_matches(|letter: char| !letter.is_ascii_digit());
     let before = text.split(|letter: char| letter.is_ascii_digit()).next().unwrap_or("");
     !figure.is_empty()

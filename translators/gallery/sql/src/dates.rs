@@ -93,6 +93,9 @@ pub fn is_iso(text: &str) -> bool {
 
 /// A quick test, which also keeps out a version such as 1.2.10 and a time of day.
 pub fn may_be_date(text: &str) -> bool {
+    if !text.bytes().any(|byte| byte.is_ascii_digit()) {
+        return false;
+    }
     let date = text.split(':').next().unwrap_or(text);
     let numbers = date.split(|letter: char| !letter.is_ascii_digit()).filter(|part| !part.is_empty());
     numbers.count() >= 2 && (date.len() >= 8 || date.contains('/'))

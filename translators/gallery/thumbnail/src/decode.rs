@@ -5,7 +5,8 @@ use std::io::Cursor;
 use filter::{Failure, container};
 use image::codecs::{jpeg::JpegDecoder, png::PngDecoder, webp::WebPDecoder};
 use image::metadata::Orientation;
-use image::{DynamicImage, ImageDecoder, ImageFormat, Limits, RgbaImage};
+use image::{DynamicImage, GrayImage, ImageDecoder, ImageFormat, Limits, RgbImage, RgbaImage};
+use jpeg_decoder::PixelFormat;
 use moxcms::DataColorSpace;
 use zune_jpeg::zune_core::{bytestream::ZCursor, colorspace::ColorSpace, options::DecoderOptions};
 
@@ -13,16 +14,21 @@ use crate::colours::Colours;
 
 /// At up to 12 bytes each while they are decoded and converted, they fit the manifest's memory.
 const PIXELS_MAX: u64 = 128_000_000;
+/// A partly filled block at the edge becomes a whole pixel, which would distort a narrower picture.
+const SCALED_SIDE_MIN: u32 = 64;
 const METADATA_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 pub struct Picture {
     pub format: ImageFormat,
+    /// Its width and height in the file. `pixels` may be fewer.
+    pub sides: (u32, u32),
     pub pixels: DynamicImage,
     pub orientation: Orientation,
     pub colours: Colours,
 }
 
-pub fn decode(bytes: &[u8]) -> Result<Picture, Failure> {
+/// A large JPEG comes out smaller, but its longer side has at least `side_min` pixels.
+pub fn decode(bytes: &[u8], side_min: u32) -> Result<Picture, Failure> {
     let format = image::guess_format(bytes).map_err(|_| unsupported(bytes, None))?;
     let input = Cursor::new(bytes);
     let mut decoder: Box<dyn ImageDecoder> = match format {
@@ -44,7 +50,8 @@ pub fn decode(bytes: &[u8]) -> Result<Picture, Failure> {
         ImageFormat::WebP => Box::new(WebPDecoder::new(input).map_err(damaged)?),
         other => return Err(unsupported(bytes, Some(other))),
     };
-    check_size(decoder.dimensions())?;
+    let sides = decoder.dimensions();
+    check_size(sides)?;
     // Broken metadata is common, and viewers show the picture all the same.
     let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
     let inks = (format == ImageFormat::Jpeg).then(|| cmyk_decoder(bytes)).flatten();
@@ -62,12 +69,33 @@ pub fn decode(bytes: &[u8]) -> Result<Picture, Failure> {
         let mut samples = inks.decode().map_err(damaged)?;
         // A JPEG has 255 for no ink.
         samples.iter_mut().for_each(|sample| *sample = !*sample);
-        let (width, height) = decoder.dimensions();
-        RgbaImage::from_raw(width, height, samples).ok_or_else(|| damaged("an ink is missing"))?.into()
+        RgbaImage::from_raw(sides.0, sides.1, samples).ok_or_else(|| damaged("an ink is missing"))?.into()
+    } else if format == ImageFormat::Jpeg
+        && let Some(pixels) = scaled_jpeg(bytes, sides, side_min)
+    {
+        pixels
     } else {
         DynamicImage::from_decoder(decoder).map_err(damaged)?
     };
-    Ok(Picture { format, pixels, orientation, colours })
+    Ok(Picture { format, sides, pixels, orientation, colours })
+}
+
+/// Decodes at a quarter or an eighth of the size, from the low frequencies alone. None leaves it to the decoder of `image`,
+/// which cannot scale, but takes more kinds of damage.
+fn scaled_jpeg(jpeg: &[u8], (width, height): (u32, u32), side_min: u32) -> Option<DynamicImage> {
+    let fits = |factor: &u32| {
+        width.max(height) / factor >= side_min && width.min(height) / factor >= SCALED_SIDE_MIN
+    };
+    let factor = [8, 4].into_iter().find(fits)?;
+    let mut decoder = jpeg_decoder::Decoder::new(jpeg);
+    let (width, height) =
+        decoder.scale(width.div_ceil(factor) as u16, height.div_ceil(factor) as u16).ok()?;
+    let (width, height) = (width.into(), height.into());
+    match decoder.info()?.pixel_format {
+        PixelFormat::RGB24 => RgbImage::from_raw(width, height, decoder.decode().ok()?).map(Into::into),
+        PixelFormat::L8 => GrayImage::from_raw(width, height, decoder.decode().ok()?).map(Into::into),
+        _ => None,
+    }
 }
 
 /// None unless the JPEG has four inks. The crate `image` would turn them into RGB without their profile.
@@ -100,7 +128,9 @@ fn is_cut_off(jpeg: &[u8]) -> bool {
     loop {
         rest = match rest {
             [] => return true,
-            [0xff, START_OF_SCAN, scan @ ..] => return !scan.windows(2).any(|pair| pair == END_OF_IMAGE),
+            [0xff, START_OF_SCAN, scan @ ..] => {
+                return !scan.windows(2).rev().any(|pair| pair == END_OF_IMAGE);
+            }
             [0xff, 0xc0..=0xfe, high, low, ..] => {
                 rest.get(2 + usize::from(u16::from_be_bytes([*high, *low]))..).unwrap_or_default()
             }

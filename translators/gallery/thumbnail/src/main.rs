@@ -33,18 +33,19 @@ fn main() -> ExitCode {
             }
         };
         let source = read_all(input)?;
-        let picture = decode::decode(&source)?;
+        let picture = decode::decode(&source, 2 * size)?;
+        let sides = fitted(picture.sides, size);
         let format = format.unwrap_or(picture.format);
         let chunks =
             ([format, picture.format] == [ImageFormat::Png; 2]).then(|| png_chunks(&source)).flatten();
         drop(source);
         let colours = if chunks.is_some() { Colours::Srgb } else { picture.colours };
         let small = if colours.is_cmyk() {
-            shrink(picture.pixels.into_rgba8(), size).into()
+            shrink(picture.pixels.into_rgba8(), sides).into()
         } else if picture.pixels.has_alpha() {
-            shrink_with_alpha(picture.pixels.into_rgba8(), size, format != ImageFormat::Jpeg)
+            shrink_with_alpha(picture.pixels.into_rgba8(), sides, format != ImageFormat::Jpeg)
         } else {
-            shrink(picture.pixels.into_rgb8(), size).into()
+            shrink(picture.pixels.into_rgb8(), sides).into()
         };
         let (mut small, profile) = colours.apply(small).map_err(Failure::input)?;
         small.apply_orientation(picture.orientation);
@@ -80,18 +81,21 @@ fn within(
     }
 }
 
-/// Fits the picture into a square. A smaller one stays as it is.
+/// The width and height that fit into a square. Smaller ones stay as they are.
+fn fitted((width, height): (u32, u32), size: u32) -> (u32, u32) {
+    let longest = width.max(height).max(size);
+    let scaled = |side: u32| ((f64::from(side) * f64::from(size) / f64::from(longest)).round() as u32).max(1);
+    (scaled(width), scaled(height))
+}
+
 fn shrink<P: Pixel<Subpixel = u8> + 'static>(
     mut pixels: ImageBuffer<P, Vec<u8>>,
-    size: u32,
+    (width, height): (u32, u32),
 ) -> ImageBuffer<P, Vec<u8>> {
-    let longest = pixels.width().max(pixels.height());
-    if longest <= size {
+    if pixels.dimensions() == (width, height) {
         return pixels;
     }
-    let scaled = |side: u32| ((f64::from(side) * f64::from(size) / f64::from(longest)).round() as u32).max(1);
-    let (width, height) = (scaled(pixels.width()), scaled(pixels.height()));
-    if longest > 2 * ROUGH_FACTOR * size {
+    if pixels.width().max(pixels.height()) > 2 * ROUGH_FACTOR * width.max(height) {
         let rough = |side: u32, old: u32| (side * ROUGH_FACTOR).min(old);
         pixels = imageops::thumbnail(&pixels, rough(width, pixels.width()), rough(height, pixels.height()));
     }
@@ -99,8 +103,8 @@ fn shrink<P: Pixel<Subpixel = u8> + 'static>(
 }
 
 /// Colours are weighted by their opacity, or those of invisible pixels would show at edges. Without alpha, the ground is white.
-fn shrink_with_alpha(mut pixels: RgbaImage, size: u32, keeps_alpha: bool) -> DynamicImage {
-    if keeps_alpha && pixels.width().max(pixels.height()) <= size {
+fn shrink_with_alpha(mut pixels: RgbaImage, sides: (u32, u32), keeps_alpha: bool) -> DynamicImage {
+    if keeps_alpha && pixels.dimensions() == sides {
         return pixels.into();
     }
     let recolour = |pixels: &mut RgbaImage, colour_of: fn(u32, u32) -> u32| {
@@ -109,7 +113,7 @@ fn shrink_with_alpha(mut pixels: RgbaImage, size: u32, keeps_alpha: bool) -> Dyn
         }
     };
     recolour(&mut pixels, |colour, alpha| (colour * alpha + 127) / 255);
-    let mut small = shrink(pixels, size);
+    let mut small = shrink(pixels, sides);
     if keeps_alpha {
         recolour(&mut small, |colour, alpha| (colour * 255 + alpha / 2) / alpha.max(1));
         return small.into();
