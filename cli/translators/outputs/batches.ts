@@ -4,12 +4,16 @@ import { BATCH_XATTR, type Tree } from "../../../9p/client_only.ts";
 import { joinPath } from "../../../os/mod.ts";
 import { isFinal, MADE, type Made } from "./make_output.ts";
 
-const BATCH = z.object({ made: z.array(z.tuple([z.string(), MADE])), next: z.number().optional() });
+const BATCH = z.object({
+  made: z.array(z.tuple([z.string(), MADE])),
+  hasGroups: z.boolean().optional(),
+  next: z.number().optional(),
+});
 type Batch = z.infer<typeof BATCH>;
 
 /** Fewer missing outputs of a directory are asked for one by one. */
 const OUTPUTS_MIN = 8;
-/** At the end of a batch of long runs, most nodes are idle. The first batch may be slow only because a module is compiled. */
+/** At the end of a batch of long runs outside groups, most nodes are idle. The first batch may be slow only because a module is compiled. */
 const SLOW_BATCHES_MAX = 2;
 const SLOW_OUTPUT_MS = 50;
 export const DEFAULT_JOBS = 16;
@@ -52,9 +56,9 @@ async function* batchesOf(
       // Asking for each output then gives the reason.
       const batch = await ask(tree, dir, from, options).catch(() => undefined);
       if (!batch) break;
-      const { made, next = 0 } = batch;
+      const { made, hasGroups, next = 0 } = batch;
       const outputMs = (performance.now() - beganMs) / made.length;
-      slowCount = outputMs > SLOW_OUTPUT_MS ? slowCount + 1 : 0;
+      slowCount = !hasGroups && outputMs > SLOW_OUTPUT_MS ? slowCount + 1 : 0;
       yield made.map(([name, one]) => [joinPath(dir, name), one]);
       if (made.some(([, { isOverQuota }]) => isOverQuota)) return;
       if (next <= from) break;

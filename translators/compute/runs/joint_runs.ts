@@ -24,8 +24,6 @@ export interface JointTerms {
   readonly build: Build | undefined;
   /** How many requests may be with the engine at once. */
   readonly jobs: number;
-  /** True when runs that the engine has handed back are to be left for the next batch. */
-  isLate(): boolean;
 }
 
 /** One output. `run` fills in the reports of its steps. */
@@ -36,7 +34,7 @@ export interface JointOutput {
 }
 
 /** An output that is "alone" needs an evaluation of its own, which gives the reason if it has failed. */
-export type JointOutcome = Result | "alone" | "late";
+export type JointOutcome = Result | "alone";
 
 type Run = NonNullable<RunRequest["more"]>[number] & { readonly key: string };
 
@@ -54,6 +52,16 @@ export class JointRuns {
 
   async run(outputs: readonly JointOutput[]): Promise<JointOutcome[]> {
     const made: Result[] = [];
+    try {
+      return await this.#run(outputs, made);
+    } finally {
+      // Also if the build is interrupted, so that the next one resumes.
+      const kept = made.filter(({ about }) => !about.asked || this.terms.build);
+      this.options.cache.putAll(kept, this.terms.call.user.name);
+    }
+  }
+
+  async #run(outputs: readonly JointOutput[], made: Result[]): Promise<JointOutcome[]> {
     const slice = new Slice();
     const states: { step: number; last: JointOutcome | undefined }[] = [];
     for (const output of outputs) {
@@ -82,13 +90,11 @@ export class JointRuns {
         )
       );
       for (const [i, key] of keys) {
-        const last = states[i].last = this.#outcomes.get(key) ?? "late";
+        const last = states[i].last = this.#outcomes.get(key)!;
         if (typeof last === "string") continue;
         Object.assign(outputs[i].steps[step].report, { from: "run", key: last.key, about: last.about });
       }
     }
-    const kept = made.filter(({ about }) => !about.asked || this.terms.build);
-    this.options.cache.putAll(kept, this.terms.call.user.name);
     return states.map(({ last }) => last!);
   }
 
@@ -123,7 +129,6 @@ export class JointRuns {
   async #send(step: Step, runs: readonly Run[], made: Result[]): Promise<void> {
     if (runs.length === 0) return;
     const rest = runs.slice(await this.#request(step, runs, made));
-    if (this.terms.isLate()) return;
     // The runs were too long for one turn, so they are worth several cores.
     if (rest.length < 2 || this.#extraRequests + 1 >= this.terms.jobs) {
       return await this.#send(step, rest, made);

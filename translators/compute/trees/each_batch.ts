@@ -83,6 +83,7 @@ class Batch {
   readonly #joint: JointRuns | undefined;
   /** Other nodes have the inputs too, and can take a share of the runs. */
   #isShared = false;
+  #hasGroups = false;
   #bytes = 0;
   #isOverQuota = false;
 
@@ -95,9 +96,8 @@ class Batch {
     readonly call: RequestContext,
   ) {
     if (!common || common.steps.some(({ module }) => module.grants.length > 0)) return;
-    const isLate = () => performance.now() >= this.#endMs;
     const jobs = Math.min(options.jobs, JOBS_MAX / 2);
-    this.#joint = file.outputs.options.compute.jointRuns({ further: common.further, call, jobs, isLate });
+    this.#joint = file.outputs.options.compute.jointRuns({ further: common.further, call, jobs });
   }
 
   get #hasRoom(): boolean {
@@ -108,7 +108,10 @@ class Batch {
     let next = this.options.from;
     do {
       const groups: Promise<void>[] = [];
-      while (next < entries.length && this.#hasRoom && this.#alone.length < ALONE_MAX) {
+      while (
+        next < entries.length && (this.#hasRoom || next === this.options.from) &&
+        this.#alone.length < ALONE_MAX
+      ) {
         const left = entries.length - next;
         const end = next + Math.ceil(left / Math.ceil(left / GROUP_MAX));
         const group: SmallMember[] = [];
@@ -126,7 +129,11 @@ class Batch {
       );
     } while (next < entries.length && this.#hasRoom);
     next = Math.min(next, ...this.#open);
-    return { made: this.#made, next: next < entries.length && !this.#isOverQuota ? next : undefined };
+    return {
+      made: this.#made,
+      hasGroups: this.#hasGroups,
+      next: next < entries.length && !this.#isOverQuota ? next : undefined,
+    };
   }
 
   /** Puts an entry into the group, or among those that are made alone. */
@@ -187,10 +194,11 @@ class Batch {
   }
 
   async #makeGroup(group: readonly SmallMember[]): Promise<void> {
+    this.#hasGroups = true;
     const outcomes = await this.#joint!.run(group);
     for (const [i, outcome] of outcomes.entries()) {
       if (outcome === "alone") this.#alone.push(group[i]);
-      else if (outcome !== "late") await this.#addResult(group[i], outcome);
+      else await this.#addResult(group[i], outcome);
     }
   }
 
