@@ -3,7 +3,7 @@
 mod colours;
 mod decode;
 
-use std::io::Write;
+use std::io::{Read, Write};
 use std::ops::RangeInclusive;
 use std::process::ExitCode;
 
@@ -16,6 +16,8 @@ use colours::{Colours, PNG_HEAD_BYTES, png_chunks};
 
 /// A picture is first averaged down to this many times its final size: that is quick, and needs no second large buffer.
 const ROUGH_FACTOR: u32 = 3;
+/// A buffer cannot grow beyond 1 GiB.
+const INPUT_BYTES_MAX: u64 = 768 * 1024 * 1024;
 
 fn main() -> ExitCode {
     filter::run(&["size", "format", "quality"], |parameters, input, output| {
@@ -32,7 +34,12 @@ fn main() -> ExitCode {
                 )));
             }
         };
-        let source = read_all(input)?;
+        let source = read_all(&mut input.take(INPUT_BYTES_MAX + 1))?;
+        if source.len() as u64 > INPUT_BYTES_MAX {
+            return Err(Failure::input(
+                "The picture is larger than thumbnail's limit of 768 MiB: scale it down with another program",
+            ));
+        }
         let picture = decode::decode(&source, 2 * size)?;
         let sides = fitted(picture.sides, size);
         let format = format.unwrap_or(picture.format);
