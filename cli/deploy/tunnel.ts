@@ -1,6 +1,6 @@
 import { formatAddress, parseAddress } from "../../9p/mod.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
-import { quoteForSh } from "../base/output.ts";
+import { quoteForSh } from "../../lib/text/shell_word.ts";
 import {
   type Channel,
   type Channels,

@@ -2,7 +2,7 @@
  * Decodes text that is not UTF-8 for Python scripts. It borrows the detector in the module `js`, so that all translators read a file alike.
  * The script asks by the import that reads packed files, since a node of 0.6.0 could not run an interpreter with a further import.
  */
-import { galleryFolder } from "../../gallery/gallery.ts";
+import { PROGRAM_ROOT } from "../../../os/mod.ts";
 
 /** It is followed by a sample that decides the encoding, a space and the text, both in base64. */
 export const DECODE_PATH = "/lux9/decode/";
@@ -20,7 +20,7 @@ export function decodeLegacy(path: string): Uint8Array {
   const [sample, bytes] = path.slice(DECODE_PATH.length).split(" ", 2).map((text) =>
     Uint8Array.fromBase64(text)
   );
-  js ??= new WebAssembly.Module(Deno.readFileSync(`${galleryFolder("js")}/module.wasm`));
+  js ??= new WebAssembly.Module(Deno.readFileSync(`${PROGRAM_ROOT}/translators/gallery/js/module.wasm`));
   const imports: Record<string, Record<string, () => never>> = {};
   for (const { module, name } of WebAssembly.Module.imports(js)) {
     (imports[module] ??= {})[name] = () => {
