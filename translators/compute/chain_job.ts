@@ -8,7 +8,7 @@ import { type Input, Inputs, type Labels, textInput } from "./inputs/input.ts";
 import { hashOfParts } from "./key.ts";
 import type { Output, Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
-import { pathOf } from "./input_locations.ts";
+import { pathOf } from "./search/input_locations.ts";
 import { stepsOf } from "./runs/steps.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { Job } from "./remote/job.ts";

@@ -4,7 +4,7 @@ import type { Evaluation } from "./evaluation.ts";
 import type { Input, Labels } from "./inputs/input.ts";
 import { Output, type Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
-import { pathOf } from "./input_locations.ts";
+import { pathOf } from "./search/input_locations.ts";
 import { ChainJob } from "./chain_job.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
 import { ALL_READERS } from "./inputs/readers.ts";

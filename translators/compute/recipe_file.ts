@@ -7,11 +7,11 @@ import { Exclusion, type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
-import { pathOf, type Search } from "./input_locations.ts";
+import { pathOf, type Search } from "./search/input_locations.ts";
 import { readsEverything } from "./cached_stat.ts";
-import { type FurtherLocation, furtherLocations } from "./further_locations.ts";
+import { type FurtherLocation, furtherLocations } from "./search/further_locations.ts";
 import { USING_FILES_MAX } from "../manifest/manifest.ts";
-import { DotFiles } from "./dot_files.ts";
+import { DotFiles } from "./search/dot_files.ts";
 
 /** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
 const LOOKED_MAX = 10_000;

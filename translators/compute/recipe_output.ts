@@ -7,13 +7,13 @@ import { stepsOf } from "./runs/steps.ts";
 import { EachDirectory } from "./trees/each_directory.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./inputs/input.ts";
-import { LinkedFolders } from "./linked_folders.ts";
+import { LinkedFolders } from "./search/linked_folders.ts";
 import type { ComputedStat, Output, Request } from "./output.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
-import { findLocations, type NamedLocation, pathOf } from "./input_locations.ts";
+import { findLocations, type NamedLocation, pathOf } from "./search/input_locations.ts";
 import { ownDependencies, type ReadRecipe, type RecipeFile } from "./recipe_file.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
-import type { FurtherLocation } from "./further_locations.ts";
+import type { FurtherLocation } from "./search/further_locations.ts";
 import { isWithin } from "../../os/mod.ts";
 import { FolderReaders } from "./inputs/folder_readers.ts";
 

@@ -1,6 +1,6 @@
 import type { Stage } from "../pipeline/mod.ts";
 import type { Outputs } from "./outputs.ts";
-import type { InputLocation } from "./input_locations.ts";
+import type { InputLocation } from "./search/input_locations.ts";
 
 /** The direct sources of a computed file. Finding them runs no module, except to list a tree that has an input. */
 export interface Sources {

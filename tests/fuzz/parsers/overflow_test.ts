@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Tree } from "../../../9p/client_only.ts";
 import { aliasesOf } from "../../../cli/translators/outputs/aliases.ts";
-import { DotFiles } from "../../../translators/compute/dot_files.ts";
+import { DotFiles } from "../../../translators/compute/search/dot_files.ts";
 
 Deno.test("aliasesOf finds each of many binds, and ends at a bind of a folder into itself", async () => {
   const mounts = Array.from(

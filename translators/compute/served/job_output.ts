@@ -6,7 +6,7 @@ import type { Evaluation } from "../evaluation.ts";
 import { textInput } from "../inputs/input.ts";
 import { Output, type Request } from "../output.ts";
 import type { Outputs } from "../outputs.ts";
-import { pathOf } from "../input_locations.ts";
+import { pathOf } from "../search/input_locations.ts";
 import { stepsOf } from "../runs/steps.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
 import { fingerprintOf, mayTravel } from "../remote/job.ts";

@@ -9,7 +9,7 @@ import { type JointOutput, type JointRuns, SMALL_INPUT_BYTES_MAX } from "../runs
 import { Evaluation } from "../evaluation.ts";
 import { type Input, SHORT_BYTES } from "../inputs/input.ts";
 import type { Made, Request } from "../output.ts";
-import { folderOf, type NamedLocation } from "../input_locations.ts";
+import { folderOf, type NamedLocation } from "../search/input_locations.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { withLabels } from "../runs/labels.ts";
 import { type Step, stepsOf } from "../runs/steps.ts";

@@ -1,9 +1,9 @@
 import { NineError, Qt } from "../../../9p/mod.ts";
 import { ignoreErrno, isWithin } from "../../../os/mod.ts";
 import { Naming, noMatchText } from "../../recipe/mod.ts";
-import { LinkedFolders } from "../linked_folders.ts";
+import { LinkedFolders } from "../search/linked_folders.ts";
 import type { Request } from "../output.ts";
-import { findLocations, type NamedLocation, nameIn, type Search } from "../input_locations.ts";
+import { findLocations, type NamedLocation, nameIn, type Search } from "../search/input_locations.ts";
 import type { ReadRecipe, RecipeFile } from "../recipe_file.ts";
 import { EachPattern } from "./each_pattern.ts";
 import { InputFolder } from "./input_folder.ts";

@@ -12,10 +12,10 @@ import {
   type Search,
   step,
   subfolder,
-} from "../input_locations.ts";
+} from "../search/input_locations.ts";
 import type { EachPattern } from "./each_pattern.ts";
-import { COPIES_RECORD } from "../dot_files.ts";
-import type { LinkedFolders } from "../linked_folders.ts";
+import { COPIES_RECORD } from "../search/dot_files.ts";
+import type { LinkedFolders } from "../search/linked_folders.ts";
 
 /** Further broken links are named once these are mended. */
 const BROKEN_LINKS_MAX = 10;

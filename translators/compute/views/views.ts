@@ -11,7 +11,7 @@ import type { RefusedSave } from "../../../lib/saves/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import { type Input, piecesOf, type Readable, SHORT_BYTES } from "../inputs/input.ts";
 import type { Outputs } from "../outputs.ts";
-import { pathOf } from "../input_locations.ts";
+import { pathOf } from "../search/input_locations.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import { Draft } from "./draft.ts";
 import { Lens } from "./lens.ts";

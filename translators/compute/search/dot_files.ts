@@ -1,5 +1,5 @@
-import { notice } from "../../lib/text/notice.ts";
-import type { Exclusion } from "../recipe/mod.ts";
+import { notice } from "../../../lib/text/notice.ts";
+import type { Exclusion } from "../../recipe/mod.ts";
 
 /** The files of editors, desktops and version control, which nobody misses in an output. */
 const NEVER_MISSED =

@@ -1,7 +1,7 @@
-import { NineError, Qt } from "../../9p/mod.ts";
-import { isGlob, literal, partsOf } from "../recipe/mod.ts";
+import { NineError, Qt } from "../../../9p/mod.ts";
+import { isGlob, literal, partsOf } from "../../recipe/mod.ts";
 import { findLocations, type InputLocation, type Search } from "./input_locations.ts";
-import { ignoreErrno } from "../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 
 /** One file of a recipe's `using`. */
 export interface FurtherLocation extends InputLocation {

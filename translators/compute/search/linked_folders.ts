@@ -1,4 +1,4 @@
-import { notice } from "../../lib/text/notice.ts";
+import { notice } from "../../../lib/text/notice.ts";
 
 const NAMED_MAX = 5;
 const KEPT_MAX = 1000;

@@ -1,6 +1,6 @@
 import { ok, strictEqual } from "node:assert/strict";
 import { SharedTimeout } from "./shared_timeout.ts";
-import { sleep } from "../../tests/support/process.ts";
+import { sleep } from "../../../tests/support/process.ts";
 
 Deno.test("SharedTimeout waits until the promise is settled, or the time is over", async () => {
   const timeout = new SharedTimeout(60);

@@ -1,4 +1,4 @@
-import { recover } from "../../lib/async/maybe_promise.ts";
+import { recover } from "../../../lib/async/maybe_promise.ts";
 import {
   type Entry,
   Errno,
@@ -7,8 +7,8 @@ import {
   Qt,
   reasonOf,
   type RequestContext,
-} from "../../9p/mod.ts";
-import { errnoOf, ignoreErrno } from "../../os/mod.ts";
+} from "../../../9p/mod.ts";
+import { errnoOf, ignoreErrno } from "../../../os/mod.ts";
 import {
   ANY_DEPTH,
   type Exclusion,
@@ -20,7 +20,7 @@ import {
   noMatchText,
   partsOf,
   readings,
-} from "../recipe/mod.ts";
+} from "../../recipe/mod.ts";
 import { COPIES_RECORD, type DotFiles } from "./dot_files.ts";
 import type { LinkedFolders } from "./linked_folders.ts";
 

@@ -1,4 +1,4 @@
-import { within } from "../../lib/async/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 
 /**
  * How long listings may wait for results: a share of the time that goes by, saved up to a bound. So `ls -l` shows the
