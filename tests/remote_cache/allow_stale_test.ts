@@ -287,6 +287,21 @@ Deno.test("mv of a directory cannot remove the files that its listing lacked, an
   for (const name of ["new", "sub/deep"]) await world.run(mount.remove(`${DIR}/${name}`));
 });
 
+Deno.test("git can remove a missed file that it has read, but not the unread ones in a missed folder", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  await far.writeFile("/mem/d/f", "a newer text");
+  await far.mkdir("/mem/d/sub");
+  for (const name of ["new", "sub/read", "sub/unread"]) await far.writeFile(`/mem/d/${name}`, "theirs");
+  assert.deepEqual(await Promise.all([namesIn(mount), mount.readText(FILE)]), [["f"], "old"]);
+  await world.pass(SAVE_MS + 500);
+  for (const name of ["f", "new", "sub/read"]) {
+    await world.run(mount.readText(`${DIR}/${name}`));
+    await world.run(mount.remove(`${DIR}/${name}`));
+  }
+  await assert.rejects(world.run(mount.remove(`${DIR}/sub/unread`)), { code: "ESTALE" });
+});
+
 Deno.test("a name that was missing can be replaced once the mount has seen its file", async () => {
   const waysToSee: [number, (mount: Tree, path: string) => Promise<unknown>][] = [
     [100, (mount, path) => mount.readText(path)],

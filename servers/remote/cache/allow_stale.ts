@@ -38,6 +38,9 @@ export function withStaleAnswers(
     const { paths, hadLostName } = await missedBy(early, isMoved, server, lookups, call);
     for (const path of paths) unseen.note(path, !early.answers.entries);
     early.hadLostName = hadLostName;
+  }, ({ path, answers }) => {
+    // The new text may have been fetched ahead.
+    if (answers.bytes && !unseen.isEmpty) unseen.noteRead(path);
   });
   const sessions = new StaleSessions(lookups.clock);
   files.link.isKept = () => sessions.hasAny();

@@ -46,12 +46,13 @@ export class EarlyOpens {
 
   /**
    * `onDoubt` is called if the answer to the real open does not confirm the kept answers. `isMoved`: a directory on the way had lost
-   * its name, so the program may have meant another file.
+   * its name, so the program may have meant another file. Otherwise `onConfirmed` is called.
    */
   constructor(
     readonly lookups: Lookups,
     readonly files: OpenFiles,
     readonly onDoubt: (early: EarlyOpen, isMoved: boolean, call: RequestContext) => Promise<void>,
+    readonly onConfirmed: (early: EarlyOpen) => void,
   ) {}
 
   /** Undefined if the client has to wait for the other node. */
@@ -81,6 +82,7 @@ export class EarlyOpens {
       // A file keeps its fid and its lease when its directory is moved. A check that fails confirms nothing.
       const isMoved = await checkNames().then(() => false, () => true);
       if (isMoved || !is) await this.onDoubt(early, isMoved, lasting);
+      else this.onConfirmed(early);
     });
     this.#pending.set(early, checked.finally(() => this.#pending.delete(early)));
     return early;

@@ -19,7 +19,8 @@ interface Missed {
   refusedMs?: number;
   /** The change and the file that were refused last. */
   attempt?: string;
-  isRead?: true;
+  /** The files that were read since, by what their paths add to this one. For the file itself, that is "". */
+  readonly read: Set<string>;
 }
 
 /**
@@ -45,14 +46,15 @@ export class UnseenChanges {
 
   note(names: readonly string[], isOutdated: boolean): void {
     this.noteWork();
-    evictOldest(this.#paths.set(names.join("/"), { notedMs: this.clock.nowMs(), isOutdated }), PATHS_MAX);
+    const missed: Missed = { notedMs: this.clock.nowMs(), isOutdated, read: new Set() };
+    evictOldest(this.#paths.set(names.join("/"), missed), PATHS_MAX);
   }
 
-  /** An editor may save a file that it has read. A removal is still refused, since the reader need not be the program that removes it. */
+  /** An editor may save a file that it has read, and git may remove it. git exits with 0 if it cannot, and leaves a wrong tree. */
   noteRead(names: readonly string[]): void {
     for (const path of pathsTo(names)) {
-      const missed = this.#paths.get(path);
-      if (missed) missed.isRead = true;
+      const read = this.#paths.get(path)?.read;
+      if (read && read.size < PATHS_MAX) read.add(names.join("/").slice(path.length));
     }
   }
 
@@ -67,7 +69,7 @@ export class UnseenChanges {
     const after = to.join("/");
     const own = this.#paths.get(before);
     // An editor that has loaded the new text must be able to remove its backup.
-    const isOutdated = own !== undefined && own.isOutdated && !own.isRead;
+    const isOutdated = own !== undefined && own.isOutdated && own.read.size === 0;
     for (const [path, missed] of [...this.#paths]) {
       if (path === before ? !isOutdated : !path.startsWith(`${before}/`)) continue;
       this.#paths.delete(path);
@@ -84,7 +86,7 @@ export class UnseenChanges {
     this.noteWork();
     for (const path of pathsTo(names)) {
       const missed = this.#paths.get(path);
-      if (!missed || !this.#forbids(missed, change)) continue;
+      if (!missed || !this.#forbids(missed, names.join("/").slice(path.length), change)) continue;
       const isOver = missed.refusedMs === undefined
         ? !isRecent(clock, missed.notedMs, KEPT_MS)
         : !isRecent(clock, missed.refusedMs, TRUST_MS);
@@ -108,12 +110,13 @@ export class UnseenChanges {
    * Editors and `sed -i.bak` make a backup before they save. A move would leave the name empty once the save is refused, and the read
    * for a copy does not mean that the editor knows the new text.
    */
-  #forbids({ notedMs, refusedMs, isOutdated, isRead }: Missed, change: Destruction): boolean {
+  #forbids({ notedMs, refusedMs, isOutdated, read }: Missed, below: string, change: Destruction): boolean {
+    const isRead = read.size > 0;
     const mayBeSaving = isOutdated &&
       (isRecent(this.clock, notedMs, SAVE_MS) || isRecent(this.clock, refusedMs, TRUST_MS));
     switch (change) {
       case "remove":
-        return true;
+        return !read.has(below) || mayBeSaving;
       case "replace":
         return !isRead;
       case "truncate":
