@@ -73,13 +73,23 @@
   inputFile: testdata/cut.pdf
   output: "First\n\f"
   quiet: true
-- name: a currency sign of pdflatex's bitmap font is refused
+- name: the euro sign of pdflatex's bitmap font is refused
   with: { pages: "1" }
   inputFile: testdata/symbols.pdf
   fails: true
   message: "beside a number"
-- name: its bullets and copyright sign are only marked
+- name: its bullets are only marked
   with: { pages: "2" }
   inputFile: testdata/symbols.pdf
-  output: "\uFFFD 3 apples, \uFFFD 2024\n\f"
+  output: "\uFFFD 3 apples, © 2024\n\f"
+  message: "U+FFFD"
+- name: its symbols with a code of Latin-1 are read
+  with: { pages: "1" }
+  inputFile: testdata/latin1.pdf
+  output: "Fee: $1,200.50 or £5, §3, 20°C ±1\n\f"
+  quiet: true
+- name: letters of another bitmap font are not taken for them
+  with: { pages: "2-3" }
+  inputFile: testdata/latin1.pdf
+  output: "In Dvo\uFFFDak and K\uFFFD.\n\fThe word is spelled \uFFFD \uFFFD\uFFFD \uFFFD.\n\f"
   message: "U+FFFD"

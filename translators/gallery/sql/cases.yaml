@@ -492,3 +492,69 @@
   input: "id,a\n1,900\n2,n/a\n3,50\n"
   fails: true
   message: nullif("a", 'n/a')
+- name: postcodes and sizes are no amounts
+  with: { query: "select * from input order by size, code" }
+  input: "code,size\n9711 LM,M\n1012 AB,XL\n3011 AD,3XL\n2511 CV,2XL\n"
+  output: "code,size\n\"2511 CV\",2XL\n\"3011 AD\",3XL\n\"9711 LM\",M\n\"1012 AB\",XL\n"
+- name: house numbers are sorted as text
+  with: { query: "select * from input order by c" }
+  input: "c\n12\n12a\n7\n"
+  output: "c\n12\n12a\n7\n"
+- name: and so are versions
+  with: { query: "select * from input order by c" }
+  input: "c\n4.10\n6.06 LTS\n6.10\n10.10\n"
+  output: "c\n10.10\n4.10\n\"6.06 LTS\"\n6.10\n"
+- name: amounts in several known units are not ranked
+  with: { query: "select * from input order by c" }
+  input: "c\n2 kg\n500 g\n"
+  fails: true
+  message: would not be ranked
+- name: long ZIP codes are compared as text
+  with: { query: "select * from input where zip < '70000'" }
+  input: "zip\n90210\n10001\n60614-1234\n"
+  output: "zip\n10001\n60614-1234\n"
+- name: a word is not ranked above a number in quotes
+  with: { query: "select * from input where p > '40'" }
+  input: "p\n38\nask\n42\n"
+  fails: true
+  message: nullif("p", 'ask')
+- name: a placeholder does not lead a top list
+  with: { query: "select i from input order by p desc limit 1" }
+  input: "i,p\na,38\nb,n/a\nc,42\n"
+  fails: true
+  message: nullif("p", 'n/a')
+- name: which nullif mends, and the least number needs no help
+  with: {
+    query: "select i from input order by nullif(p, 'n/a') desc limit 1; select i from input order by q limit 1",
+  }
+  input: "i,p,q\na,38,9\nb,n/a,n/a\nc,42,10\n"
+  output: "i\nc\ni\na\n"
+- name: codes are not compared with a number if their spelling would decide
+  with: { query: "select * from input where m > 9" }
+  input: "m\n08\n10\n9\n"
+  fails: true
+  message: cast("m" as real)
+- name: which a cast mends, and codes of the number's length need none
+  with: { query: "select m from input where cast(m as real) > 9 and zip between 10000 and 20000" }
+  input: "m,zip\n08,01067\n10,10115\n9,10117\n"
+  output: "m\n10\n"
+- name: times are not ranked by their spelling
+  with: { query: "select max(t) from input" }
+  input: "t\n9:05\n10:30\n14:00\n"
+  fails: true
+  message: write time("t")
+- name: nor are those with AM and PM
+  with: { query: "select * from input order by t" }
+  input: "t\n9:00 AM\n1:00 PM\n"
+  fails: true
+  message: write time("t")
+- name: nor is a time in the query
+  with: { query: "select * from input where t > '9:30'" }
+  input: "t\n09:05\n10:30\n"
+  fails: true
+  message: write time("t")
+- name: which time() mends, and padded times need no help
+  quiet: true
+  with: { query: "select max(time(a)) a, max(time(b)) b, max(c) c from input" }
+  input: "a,b,c\n9:05,9:00 AM,09:05\n14:00,1:00 PM,14:00\n"
+  output: "a,b,c\n14:00:00,13:00:00,14:00\n"

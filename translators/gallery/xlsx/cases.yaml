@@ -55,3 +55,7 @@
   inputFile: "testdata/odd.xlsx"
   member: "Stock.csv"
   output: "pears & figs,12345678901234567890, é \n=LOG10(B1)+$B$1+SUM(D:D),=LOG10(C1)+$B$1+SUM(E:E),\n"
+- name: telephone numbers are as in LibreOffice's export, and an amount loses its blanks
+  inputFile: testdata/phones.xlsx
+  member: S.csv
+  output: "06 12 34 56 78,0  1 23 45,06.12.34.56.78,22 33 44 55,1 85 05 78 006 084,07,1234567\n"

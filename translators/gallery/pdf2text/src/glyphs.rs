@@ -15,8 +15,6 @@ use crate::text_string::decode;
 
 /// Glyphs are measured in thousandths of the font's size.
 const EM: f64 = 1000.0;
-/// The codes of ∗ † ‡ • ™ § © ® ¶ in TeX's font of text symbols. A number means the same without them.
-const TEX_MARKS: [u32; 9] = [42, 132, 133, 136, 151, 167, 169, 174, 182];
 
 #[derive(Clone)]
 pub struct Placed {
@@ -28,8 +26,8 @@ pub struct Placed {
     /// The font's size on the page.
     pub size: f64,
     pub is_visible: bool,
-    /// A symbol of a bitmap font that does not say what it shows, and that could be a currency sign or a unit.
-    pub may_be_unit: bool,
+    /// Its code, if it is of a bitmap font that does not say what it shows.
+    pub bitmap_code: Option<u32>,
 }
 
 /// What a font says about one of its codes.
@@ -102,9 +100,8 @@ impl Device<'_> for Glyphs {
                 direction,
                 size,
                 is_visible: !matches!(mode, DrawMode::Invisible),
-                may_be_unit: known.is_none()
-                    && matches!(**glyph, Glyph::Type3(_))
-                    && !TEX_MARKS.contains(&glyph.char_code()),
+                bitmap_code: (known.is_none() && matches!(**glyph, Glyph::Type3(_)))
+                    .then(|| glyph.char_code()),
             };
             letters.push((known.map_or(glyph.char_code(), u32::from), placed));
         }
@@ -124,7 +121,7 @@ impl Device<'_> for Glyphs {
         if let Some((text, first)) = self.sections.pop().flatten()
             && let [head, .., last] | [head @ last] = &self.placed[first..]
         {
-            let whole = Placed { text: text.into(), end: last.end, ..*head };
+            let whole = Placed { text: text.into(), end: last.end, bitmap_code: None, ..*head };
             self.placed.splice(first.., [whole]);
         }
     }

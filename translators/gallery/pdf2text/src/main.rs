@@ -6,6 +6,7 @@ mod glyphs;
 mod lines;
 mod overprint;
 mod page;
+mod tex_symbols;
 mod text_string;
 
 use std::io::{Read, Write};
@@ -69,7 +70,7 @@ fn main() -> ExitCode {
         }
         if let Some(number) = lacking_unit {
             refuse(&format!(
-                "On page {number}, a bitmap font does not say which symbol stands beside a number, such as € or £. In LaTeX, \\usepackage{{lmodern}} replaces that font"
+                "On page {number}, a bitmap font does not say which symbol stands beside a number, such as €. In LaTeX, \\usepackage{{lmodern}} replaces that font"
             ))?;
         }
         if unknown > 0 {

@@ -10,8 +10,8 @@ use hayro_interpret::{
     Context, InterpreterCache, InterpreterSettings, InterpreterWarning, TransformExt, interpret_page, kurbo,
 };
 
-use crate::glyphs::{Glyphs, Placed};
-use crate::{accents, forms, lines, overprint};
+use crate::glyphs::Glyphs;
+use crate::{accents, forms, lines, overprint, tex_symbols};
 
 pub struct PageText {
     pub text: String,
@@ -38,7 +38,8 @@ impl PageText {
         };
         let mut glyphs = Glyphs::new(area);
         interpret_page(page, &mut Context::new(transform, area, cache, pdf.xref(), settings), &mut glyphs);
-        let placed = accents::joined(overprint::without_hidden_copies(glyphs.placed));
+        let mut placed = accents::joined(overprint::without_hidden_copies(glyphs.placed));
+        tex_symbols::read(&mut placed);
         let values = forms::missing_values(page, transform, &placed);
         let damage = if lacks_font.load(Ordering::Relaxed) {
             Some("one of its fonts cannot be read")
@@ -50,17 +51,10 @@ impl PageText {
         Self {
             text: lines::text_of(&placed) + &values.unwrap_or_default(),
             has_graphics: glyphs.has_graphics,
-            lacks_unit: lacks_unit(&placed),
+            lacks_unit: tex_symbols::lacks_unit(&placed),
             damage,
         }
     }
-}
-
-fn lacks_unit(glyphs: &[Placed]) -> bool {
-    let is_digit = |glyph: &Placed| glyph.text.starts_with(|first: char| first.is_ascii_digit());
-    glyphs.array_windows().any(|[a, b]| {
-        (a.may_be_unit && is_digit(b) || b.may_be_unit && is_digit(a)) && lines::is_same_line(a, b)
-    })
 }
 
 /// hayro skips a stream that it cannot unpack.

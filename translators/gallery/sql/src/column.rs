@@ -15,7 +15,8 @@ use database::rusqlite::types::ValueRef;
 use filter::Failure;
 
 use crate::dates::{Dates, ambiguity, is_iso};
-use crate::units::{Amount, misordered_amount};
+use crate::times::misordered_times;
+use crate::units::{Amount, is_label, misordered_amount};
 use crate::usage::{Bound, Query, Use};
 use crate::written_date::{BYTES_MAX, Reading, is_overlong_date};
 
@@ -57,6 +58,7 @@ impl<'a> Column<'a> {
     pub fn new(
         table: &'a str,
         name: String,
+        place: usize,
         parts: Vec<(&'a Table, usize)>,
         uses: &[Use],
         query: &Query,
@@ -65,12 +67,15 @@ impl<'a> Column<'a> {
         column.storage = column.plain_storage();
         match column.storage {
             _ if uses.is_empty() => {}
+            Storage::Integer | Storage::Real if column.is_ranked_as_labels(place, uses, query) => {
+                column.storage = Storage::Text
+            }
             Storage::Integer | Storage::Real => {
                 column.skips_placeholders =
                     uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
                         && !uses.iter().any(|one| matches!(one, Use::Shown | Use::Text))
                         && !query.strings().any(is_missing);
-                column.check_strays(uses, query)?;
+                column.check_strays(place, uses, query)?;
                 column.keep_spellings(uses, query);
                 column.writes_points = !column.is_clear_as_written(query);
             }
@@ -344,8 +349,21 @@ impl<'a> Column<'a> {
         twins
     }
 
-    fn check_strays(&self, uses: &[Use], query: &Query) -> Result<(), Failure> {
-        if !uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared | Use::Other)) {
+    /// Whether the query only sorts or compares numbers that name something. Stored as numbers, 12a would come after 100.
+    fn is_ranked_as_labels(&self, place: usize, uses: &[Use], query: &Query) -> bool {
+        query.orders(&self.name, place)
+            && !query.takes_extreme(&self.name)
+            && !query.bounds(&self.name, Bound::Number)
+            && !uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
+            && self
+                .cells()
+                .any(|cell| cell.literal().is_none() && is_label(cell.text) && !is_named(cell, query))
+    }
+
+    fn check_strays(&self, place: usize, uses: &[Use], query: &Query) -> Result<(), Failure> {
+        let is_ranked =
+            query.takes_greatest(&self.name, place) || query.bounds(&self.name, Bound::QuotedNumber);
+        if !is_ranked && !uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared | Use::Other)) {
             return Ok(());
         }
         let strays =
@@ -357,11 +375,8 @@ impl<'a> Column<'a> {
             "In the column {0:?}, '{1:.40}' is greater than any number, and counts as its first digits or as 0; nullif({0:?}, '{1:.40}') leaves it out",
             self.name, cell.text
         );
-        let is_greatest = query.has("max")
-            && query.takes_extreme(&self.name)
-            && !is_named(cell, query)
-            && !query.has("typeof");
-        refuse_or_note(message, is_greatest || self.is_computed_with(cell, uses, query))
+        let is_misranked = is_ranked && !is_named(cell, query) && !query.has("typeof");
+        refuse_or_note(message, is_misranked || self.is_computed_with(cell, uses, query))
     }
 
     fn note_differing_files(&self, uses: &[Use]) {
@@ -425,7 +440,10 @@ impl<'a> Column<'a> {
             _ if !query.orders(name, place) => None,
             Storage::Text => misordered_amount(self.cells().map(|cell| cell.text)),
             // Among numbers, one such amount is enough: it would rank above them all.
-            _ => texts().filter(|text| query.strings().all(|own| own != *text)).find_map(Amount::parse),
+            _ => texts()
+                .filter(|text| query.strings().all(|own| own != *text))
+                .filter(|text| !is_label(text))
+                .find_map(Amount::parse),
         };
         if let Some(amount) = amount {
             return Err(Failure::input(format!(
@@ -433,6 +451,40 @@ impl<'a> Column<'a> {
                 amount.text,
                 amount.conversion(name)
             )));
+        }
+        Ok(self)
+    }
+
+    /// Fails if the query ranks times of day, which as text put `9:05` after `14:00`.
+    pub fn check_time_order(self, place: usize, query: &Query) -> Result<Self, Failure> {
+        let name = &self.name;
+        if self.storage == Storage::Text
+            && query.orders(name, place)
+            && let Some((early, late)) = misordered_times(self.cells().map(|cell| cell.text), query)
+        {
+            return Err(Failure::input(format!(
+                "The column {name:?} has times, which are text, so {early:?} would be ranked after {late:?}: write time({name:?}) and constants like '09:05:00', or cast({name:?} as text) for the order of texts"
+            )));
+        }
+        Ok(self)
+    }
+
+    /// Fails if a code such as `08` has made the column text, and a comparison with a number would go wrong for that.
+    pub fn check_number_bounds(self, query: &Query) -> Result<Self, Failure> {
+        let name = &self.name;
+        for bound in query.number_bounds(name).into_iter().filter(|_| self.storage == Storage::Text) {
+            let is_misranked = |cell: &Cell| match (cell.text.parse::<f64>(), bound.parse::<f64>()) {
+                (Ok(own), Ok(other)) => {
+                    own.partial_cmp(&other).is_some_and(|order| order != cell.text.cmp(bound))
+                }
+                _ => false,
+            };
+            if let Some(cell) = self.cells().find(is_misranked) {
+                return Err(Failure::input(format!(
+                    "The column {name:?} is text, so '{:.40}' would not be compared with {bound} by its value: write cast({name:?} as real) for numbers, or '{bound}' for the order of texts",
+                    cell.text
+                )));
+            }
         }
         Ok(self)
     }

@@ -8,6 +8,7 @@ mod inputs;
 mod reads;
 mod result;
 mod tables;
+mod times;
 mod units;
 mod usage;
 mod written_date;

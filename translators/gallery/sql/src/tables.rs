@@ -48,8 +48,10 @@ pub fn load<'a>(
         if uses.is_empty() && !reads.has(table, &name) {
             return Ok(Column::unread(table, name));
         }
-        Column::new(table, name, parts, &uses, query)?
+        Column::new(table, name, place, parts, &uses, query)?
             .check_amount_order(place, query)?
+            .check_time_order(place, query)?
+            .check_number_bounds(query)?
             .with_dates(dates, &uses, query)?
             .check_date_bounds(dates, query)
     });

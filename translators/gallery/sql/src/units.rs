@@ -4,6 +4,11 @@ use data::types::{Type, is_missing};
 
 /// More letters are rather a word, as in an address.
 const UNIT_LETTERS_MAX: usize = 3;
+/// These letters are a unit in any company. Others may be part of a name, as in 12a, 2XL, 1012 AB or 6.06 LTS.
+const MEASURES: [&str; 28] = [
+    "k", "K", "M", "mg", "g", "kg", "t", "lb", "lbs", "oz", "mm", "cm", "m", "km", "ml", "l", "ms", "s",
+    "min", "h", "kB", "KB", "MB", "GB", "TB", "TL", "kr", "zł",
+];
 
 #[derive(Clone, Copy)]
 pub struct Amount<'a> {
@@ -23,13 +28,22 @@ pub fn misordered_amount<'a>(texts: impl Iterator<Item = &'a str>) -> Option<Amo
         }
     }
     let first = *amounts.first()?;
-    // Seats and house numbers: 12A, 3B.
-    let is_code = amounts.iter().any(|one| one.after != first.after)
-        && amounts.iter().all(|one| matches!(one.after.as_bytes(), [letter] if letter.is_ascii_alphabetic() && !b"kKM".contains(letter)));
-    let is_aligned =
-        others == 0 && !first.before.contains('-') && amounts.iter().all(|one| one.shape().eq(first.shape()));
+    let has_one_unit = others == 0 && amounts.iter().all(|one| one.unit() == first.unit());
+    let are_measures = amounts.len() >= others && amounts.iter().all(Amount::is_measure);
+    let is_aligned = others == 0
+        && !first.before.contains('-')
+        && amounts.iter().all(|one| shape(one.text).eq(shape(first.text)));
     let example = amounts.iter().max_by_key(|one| one.figure.len()).copied();
-    example.filter(|_| amounts.len() >= others && !is_code && !is_aligned)
+    example.filter(|_| (has_one_unit || are_measures) && !is_aligned)
+}
+
+/// Whether a text among numbers shows that they all name something: a house 12a, a version 6.06 LTS, a ZIP code 60614-1234.
+pub fn is_label(text: &str) -> bool {
+    Amount::parse(text).is_some_and(|amount| !amount.is_measure()) || shape(text).eq(*b"00000-0000")
+}
+
+fn shape(text: &str) -> impl Iterator<Item = u8> {
+    text.bytes().map(|byte| if byte.is_ascii_digit() { b'0' } else { byte })
 }
 
 impl<'a> Amount<'a> {
@@ -38,7 +52,7 @@ impl<'a> Amount<'a> {
         let (start, end) = (text.find(is_digit)?, text.rfind(is_digit)? + 1);
         let amount = Self { text, before: &text[..start], figure: &text[start..end], after: &text[end..] };
         let (before, after) = (amount.prefix(), amount.after.trim());
-        let unit = if before.is_empty() { after } else { before };
+        let unit = amount.unit();
         // Names and numberings: A1, INV-12, #7, No. 5, Box 12.
         let is_name = !before.is_empty()
             && (!after.is_empty()
@@ -88,7 +102,12 @@ impl<'a> Amount<'a> {
         self.before.trim_matches(['+', '-', '−', ' ', '\u{a0}'])
     }
 
-    fn shape(&self) -> impl Iterator<Item = u8> {
-        self.text.bytes().map(|byte| if byte.is_ascii_digit() { b'0' } else { byte })
+    fn unit(&self) -> &'a str {
+        if self.prefix().is_empty() { self.after.trim() } else { self.prefix() }
+    }
+
+    fn is_measure(&self) -> bool {
+        let has_case = |letter: char| letter.is_lowercase() || letter.is_uppercase();
+        !self.prefix().is_empty() || !self.unit().chars().all(has_case) || MEASURES.contains(&self.unit())
     }
 }

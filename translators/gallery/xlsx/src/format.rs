@@ -9,7 +9,7 @@ pub enum Style {
     /// A time of day without its date.
     Time,
     Duration,
-    /// Digits that name something, as with `00000` or `###-####`.
+    /// Digits that name something, as with `00000`, `###-####` or `0# ## ##`.
     Code(Vec<Piece>),
     /// Text in place of the number, as with `"yes";;"no"`.
     Words(String),
@@ -143,10 +143,14 @@ fn style_of(pieces: Vec<Piece>) -> Style {
             Style::Number
         };
     };
-    let is_padded = pieces.iter().filter(|piece| **piece == Piece::Digit('0')).count() > 1;
+    let is_padded = pieces[first..last].contains(&Piece::Digit('0'));
     let inner = literals(&pieces[first..last]);
     let has_separator = inner.contains(|letter| !" \u{a0},.'".contains(letter));
-    if is_padded || has_separator || literals(&pieces[..first]).contains(char::is_numeric) {
+    // Blanks in an amount part its thousands.
+    let mut groups =
+        pieces[first..=last].split(|piece| matches!(piece, Piece::Literal(' ' | '\u{a0}'))).skip(1);
+    let has_odd_group = groups.any(|group| ![0, 3].contains(&group.len()) && group.iter().all(is_digit));
+    if is_padded || has_separator || has_odd_group || literals(&pieces[..first]).contains(char::is_numeric) {
         Style::Code(pieces)
     } else {
         Style::Number

@@ -11,6 +11,8 @@ const BEFORE_SIDE: [&str; 10] = ["select", "where", "having", "on", "when", "and
 #[derive(Clone, Copy, PartialEq)]
 pub enum Bound {
     Number,
+    /// A number in quotes, which a column of numbers takes for a number too.
+    QuotedNumber,
     Date,
 }
 
@@ -34,28 +36,58 @@ impl Query {
         self.mentions(column).any(|at| self.is_argument(at) && ["min", "max"].contains(&self.context(at).1))
     }
 
+    /// The numbers that the column itself is compared with by order, as they are written.
+    pub fn number_bounds(&self, column: &str) -> Vec<&str> {
+        let sides = self.mentions(column).filter_map(|at| self.other_side(at, at));
+        sides
+            .flat_map(|at| [Some(at), (self.before(at) == "between").then_some(at + 2)])
+            .flatten()
+            .map(|at| self.at(at))
+            .filter(|token| is_number(token))
+            .collect()
+    }
+
     /// Whether it sorts by the column itself, compares it by order, or asks for its least or greatest value.
     /// `place` is the column's number in `select *`, from 1.
     pub fn orders(&self, column: &str, place: usize) -> bool {
-        let names = self.names_of(column);
-        // `order by` means a column of the result before one of the table.
-        let is_hidden = (0..self.tokens.len()).any(|at| {
-            self.is_named(at, &names) && self.before(at) == "as" && !self.is_named(at.wrapping_sub(2), &names)
-        });
-        let is_selected = |number: usize| match self.selected(1) {
-            Some(first) if self.at(first) == "*" => number == place,
-            _ => self.selected(number).is_some_and(|at| self.is_named(at, &names) && self.is_whole_side(at)),
-        };
-        let is_sorted = (0..self.tokens.len()).filter(|at| self.is_sort_key(*at)).any(|at| {
-            self.at(at).parse().map_or(!is_hidden && self.is_named(at, &names), |number| {
-                self.is_flat() && is_selected(number)
-            })
-        });
         let is_compared = |at: usize| {
             self.is_whole_side(at)
                 && (ORDERINGS.contains(&self.before(at)) || ORDERINGS.contains(&self.at(at + 1)))
         };
-        is_sorted || self.takes_extreme(column) || !is_hidden && self.mentions(column).any(is_compared)
+        !self.sort_keys(column, place).is_empty()
+            || self.takes_extreme(column)
+            || !self.is_hidden(&self.names_of(column)) && self.mentions(column).any(is_compared)
+    }
+
+    /// Whether it asks for the column's greatest values, by `max` or by `order by COLUMN desc limit`.
+    pub fn takes_greatest(&self, column: &str, place: usize) -> bool {
+        let leads_down = |at: &usize| self.before(*at) == "by" && self.at(at + 1) == "desc";
+        self.has("max") && self.takes_extreme(column)
+            || self.has("limit")
+                && !self.redefines(column)
+                && self.sort_keys(column, place).iter().any(leads_down)
+    }
+
+    fn sort_keys(&self, column: &str, place: usize) -> Vec<usize> {
+        let names = self.names_of(column);
+        let is_hidden = self.is_hidden(&names);
+        let is_selected = |number: usize| match self.selected(1) {
+            Some(first) if self.at(first) == "*" => number == place,
+            _ => self.selected(number).is_some_and(|at| self.is_named(at, &names) && self.is_whole_side(at)),
+        };
+        let is_meant = |at: &usize| {
+            self.at(*at).parse().map_or(!is_hidden && self.is_named(*at, &names), |number| {
+                self.is_flat() && is_selected(number)
+            })
+        };
+        (0..self.tokens.len()).filter(|at| self.is_sort_key(*at)).filter(is_meant).collect()
+    }
+
+    /// `order by` means a column of the result before one of the table.
+    fn is_hidden(&self, names: &[String]) -> bool {
+        (0..self.tokens.len()).any(|at| {
+            self.is_named(at, names) && self.before(at) == "as" && !self.is_named(at.wrapping_sub(2), names)
+        })
     }
 
     /// Where that column of the outermost `select` begins.
@@ -113,21 +145,28 @@ impl Query {
         (0..self.tokens.len()).filter(move |at| self.is_named(*at, &names))
     }
 
-    /// What the tokens from `first` to `last` are compared with, if they are a whole side of a comparison by order.
-    fn bound_of(&self, first: usize, last: usize) -> Option<Bound> {
+    /// Where the other side begins, if the tokens from `first` to `last` are a whole side of a comparison by order.
+    fn other_side(&self, first: usize, last: usize) -> Option<usize> {
         let after = self.at(last + 1);
-        let other = if BEFORE_SIDE.contains(&self.before(first)) && ORDERINGS.contains(&after) {
-            last + 2
+        if BEFORE_SIDE.contains(&self.before(first)) && ORDERINGS.contains(&after) {
+            Some(last + 2)
         } else if ORDERINGS.contains(&self.before(first)) && !["+", "-", "*", "/", "||"].contains(&after) {
             let end = first.checked_sub(2)?;
-            if self.at(end) == ")" { self.context(end).0 } else { end }
+            Some(if self.at(end) == ")" { self.context(end).0 } else { end })
         } else {
-            return None;
-        };
+            None
+        }
+    }
+
+    fn bound_of(&self, first: usize, last: usize) -> Option<Bound> {
+        let other = self.other_side(first, last)?;
         let token = self.at(other);
         let is_call = token.starts_with("current_") || self.at(other + 1) == "(";
         if ISO_DATES.contains(&token) && is_call || token.strip_prefix('\'').is_some_and(is_iso) {
             return Some(Bound::Date);
+        }
+        if token.strip_prefix('\'').is_some_and(|text| text.parse::<f64>().is_ok()) {
+            return Some(Bound::QuotedNumber);
         }
         is_number(token).then_some(Bound::Number)
     }
