@@ -77,6 +77,11 @@ export interface Computed {
     call: RequestContext,
     options?: { from: number; withContents: boolean; jobs?: number },
   ): Promise<unknown>;
+  /** Like `make`, for the files at any depth below a directory. Undefined where each directory has to be asked. */
+  makeSubtree?(
+    call: RequestContext,
+    options: { from: number; withContents: boolean; jobs?: number },
+  ): Promise<unknown>;
   /** Its direct sources. */
   sources?(call: RequestContext): Promise<unknown>;
   /** Warnings about its contents, a line each. */

@@ -30,7 +30,14 @@ import {
   type Resolvable,
   UNKNOWN,
 } from "./computed.ts";
-import { EXPLAIN_XATTR, HIDING_XATTR, MAKE_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
+import {
+  EXPLAIN_XATTR,
+  HIDING_XATTR,
+  MAKE_XATTR,
+  NOTES_XATTR,
+  SOURCES_XATTR,
+  SUBTREE_SUFFIX,
+} from "./xattrs.ts";
 import { Arriving } from "./arriving.ts";
 import { Children } from "../../lib/children.ts";
 import { filteredPage } from "../../lib/pages/filtered_page.ts";
@@ -382,6 +389,12 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       checkMember(node, "read", call);
       if (name === SOURCE_XATTR) return inner.getxattr!(node.recipe, name, call);
       if (name === WATCHED_XATTR && call.user.standing === "owner") options.onWatch?.(node.computed);
+      if (name.startsWith(MAKE_XATTR) && name.endsWith(SUBTREE_SUFFIX) && !removed.isEmpty) {
+        throw new NineError(
+          "ENODATA",
+          `Outputs were just removed, which only the listings of ${nameOf(node)} show`,
+        );
+      }
       return explained(node.computed, name, { name: nameOf(node), qidPath: qidOf(node).path }, call);
     },
     listxattr: (node, call) => node instanceof OutputNode ? [] : inner.listxattr!(node, call),
@@ -421,18 +434,23 @@ export async function explained(
   if (attribute === SOURCES_XATTR && computed.sources) {
     return utf8.encode(JSON.stringify(await computed.sources(call)));
   }
-  const [, stem = attribute, from = "0"] = /^(.*):(\d{1,9})$/.exec(attribute) ?? [];
-  if (stem === MAKE_XATTR && computed.make) {
-    const options = { from: Number(from), withContents: false };
-    return utf8.encode(JSON.stringify(await computed.make(call, options)));
-  }
-  const batch = /^(.*):(\d{1,9}):(\d{1,3})(:contents)?$/.exec(attribute);
-  if (batch?.[1] === BATCH_XATTR && computed.make) {
-    const options = { from: Number(batch[2]), jobs: Number(batch[3]), withContents: batch[4] !== undefined };
-    return utf8.encode(JSON.stringify(await computed.make(call, options)));
-  }
+  const isSubtree = attribute.endsWith(SUBTREE_SUFFIX);
+  const options = makeOptionsOf(isSubtree ? attribute.slice(0, -SUBTREE_SUFFIX.length) : attribute);
+  const made = options && await computed[isSubtree ? "makeSubtree" : "make"]?.(call, options);
+  if (made) return utf8.encode(JSON.stringify(made));
   if (attribute !== EXPLAIN_XATTR) {
     throw new NineError("ENODATA", `${name} is computed and has no attribute ${attribute}`);
   }
   return utf8.encode(JSON.stringify(await computed.explain(call)));
+}
+
+/** Undefined unless the attribute is `MAKE_XATTR` or a batch. */
+function makeOptionsOf(
+  attribute: string,
+): { from: number; withContents: boolean; jobs?: number } | undefined {
+  const [, stem = attribute, from = "0"] = /^(.*):(\d{1,9})$/.exec(attribute) ?? [];
+  if (stem === MAKE_XATTR) return { from: Number(from), withContents: false };
+  const batch = /^(.*):(\d{1,9}):(\d{1,3})(:contents)?$/.exec(attribute);
+  if (batch?.[1] !== BATCH_XATTR) return undefined;
+  return { from: Number(batch[2]), jobs: Number(batch[3]), withContents: batch[4] !== undefined };
 }

@@ -25,6 +25,10 @@ export class Removed {
     this.#hidden.set(path, { version, untilMs: this.now() + HIDDEN_MS });
   }
 
+  get isEmpty(): boolean {
+    return !this.#hidden.values().some(({ untilMs }) => untilMs > this.now());
+  }
+
   has({ path, version }: Qid): boolean {
     if (this.#hidden.size === 0) return false;
     const hidden = this.#hidden.get(path);

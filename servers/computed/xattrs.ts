@@ -6,6 +6,8 @@ export const NOTES_XATTR = "user.lux9.notes";
 export const SOURCES_XATTR = "user.lux9.sources";
 /** Reading it computes the file, on the least busy node that can. It tells the outcome: JSON. With `:N` appended, a long directory's answer goes on at entry N. */
 export const MAKE_XATTR = "user.lux9.make";
+/** Appended to `MAKE_XATTR:N` or to the name of a batch, in a pass of a build: the answer covers the files at any depth, by their paths. */
+export const SUBTREE_SUFFIX = ":subtree";
 /** A computed file has this attribute: `wait` if `stat` is to wait for its length, or `quick`. */
 export const STAT_XATTR = "user.lux9.stat";
 /** The path of the stored file or folder that hides a recipe's output: this file itself, or a folder above it. Empty if there is none. */

@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { z } from "zod";
 import { Qt, type Tree } from "../../../9p/client_only.ts";
 import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../../faces/client/files/mod.ts";
-import { Errno, errnoOf, joinPath } from "../../../os/mod.ts";
+import { Errno, errnoOf, joinPath, NineError } from "../../../os/mod.ts";
 import {
   MAKE_XATTR,
   NOTES_XATTR,
@@ -10,6 +10,7 @@ import {
   recipeName,
   SOURCES_XATTR,
 } from "../../../servers/computed/mod.ts";
+import { SUBTREE_SUFFIX } from "../../../servers/computed/xattrs.ts";
 import { counted } from "../../../lib/text/counted.ts";
 import { progress } from "../../base/terminal/mod.ts";
 import { hidingWarning } from "../../base/text/hidden_output.ts";
@@ -19,12 +20,16 @@ const CACHED = z.object({
   hashes: z.array(z.string()).optional(),
   next: z.number().optional(),
 });
+type Cached = z.infer<typeof CACHED>;
+const SUBTREE = CACHED.extend({ files: z.array(z.string()) });
 
 /** Paths of computed files. */
 export interface FoundOutputs {
   /** In computed directories. */
   readonly members: string[];
   readonly singles: string[];
+  /** The computed directories for which the node answers at any depth. None is inside another. */
+  readonly subtrees: Set<string>;
   /** The outputs that are known to be cached. */
   readonly cached: Map<string, { readonly size: number; readonly hash?: string }>;
   /** The warning for each stored file that hides an output. */
@@ -45,6 +50,7 @@ export async function findOutputs(
   const found: FoundOutputs = {
     members: [],
     singles: [],
+    subtrees: new Set(),
     cached: new Map(),
     hidden: new Map(),
     notes: new Map(),
@@ -63,7 +69,15 @@ export async function findOutputs(
   }
 
   /** Below `/x`, `prefix` has the pipeline: the directories there list nothing, so their originals are listed. */
-  async function search(dir: string, isInOutput: boolean, prefix = ""): Promise<void> {
+  async function search(dir: string, isInOutput: boolean, prefix = "", maySubtree = !prefix): Promise<void> {
+    if (isInOutput && maySubtree) {
+      try {
+        return await addSubtree(tree, dir, found);
+      } catch (thrown) {
+        // A node of 0.6.0 lacks the attribute, and only the owner gets it. For any other error, the listings find the directory at fault.
+        maySubtree = errnoOf(thrown) !== Errno.ENODATA && errnoOf(thrown) !== Errno.EOPNOTSUPP;
+      }
+    }
     const entries = await Array.fromAsync(tree.list(dir));
     if (isInOutput && !prefix && entries.some(({ qid }) => !(qid.type & Qt.DIR))) {
       await addCached(tree, dir, found);
@@ -80,14 +94,14 @@ export async function findOutputs(
         if (hasRecipe && !isOutput && await addIfHidden(path)) continue;
         if (qid.type & Qt.DIR) {
           seen.add(qid.path);
-          await search(path, isOutput, prefix);
+          await search(path, isOutput, prefix, maySubtree);
           if (hasRecipe && isOutput) await addNotes(tree, path, found);
         } else if (isOutput) found[isInOutput ? "members" : "singles"].push(prefix + path);
       } catch (thrown) {
         await onFailure(path, thrown);
       }
     }
-    progress.tell(`${counted(found.members.length + found.singles.length, "output")} found`);
+    tellProgress(found);
   }
 
   const [, prefix, original] = /^(\/x\/[^/]+)(\/.+)$/.exec(top) ?? [];
@@ -101,6 +115,39 @@ export async function findOutputs(
   return found;
 }
 
+function tellProgress({ members, singles }: FoundOutputs): void {
+  progress.tell(`${counted(members.length + singles.length, "output")} found`);
+}
+
+/** Adds the files at any depth below a directory of `each`, or throws and adds none. */
+async function addSubtree(tree: Tree, dir: string, found: FoundOutputs): Promise<void> {
+  await using file = await tree.walk(dir, { follow: true });
+  const answers: z.infer<typeof SUBTREE>[] = [];
+  for (let from = 0;;) {
+    const bytes = await file.getxattr(`${MAKE_XATTR}:${from}${SUBTREE_SUFFIX}`);
+    const answer = SUBTREE.parse(JSON.parse(new TextDecoder().decode(bytes)));
+    answers.push(answer);
+    if (answer.next === undefined) break;
+    if (answer.next <= from) {
+      throw new NineError("EPROTO", `The list of ${dir} does not go on after entry ${from}`);
+    }
+    from = answer.next;
+  }
+  for (const answer of answers) {
+    for (const name of answer.files) found.members.push(joinPath(dir, name));
+    recordCached(dir, answer, found);
+  }
+  found.subtrees.add(dir);
+  tellProgress(found);
+}
+
+/** The one of `subtrees` that a path is below. */
+export function subtreeAbove(path: string, subtrees: ReadonlySet<string>): string | undefined {
+  const dir = dirname(path);
+  if (dir === path) return undefined;
+  return subtrees.has(dir) ? dir : subtreeAbove(dir, subtrees);
+}
+
 /** Only the directories of `each` tell this. */
 async function addCached(tree: Tree, dir: string, found: FoundOutputs, from = 0): Promise<void> {
   await using file = await tree.walk(dir, { follow: true });
@@ -108,11 +155,15 @@ async function addCached(tree: Tree, dir: string, found: FoundOutputs, from = 0)
   const answer = await file.getxattr(from === 0 ? MAKE_XATTR : `${MAKE_XATTR}:${from}`)
     .then((bytes) => CACHED.parse(JSON.parse(new TextDecoder().decode(bytes)))).catch(() => undefined);
   if (!answer) return;
-  const { cached, hashes, next = 0 } = answer;
+  recordCached(dir, answer, found);
+  const { next = 0 } = answer;
+  if (next > from) await addCached(tree, dir, found, next);
+}
+
+function recordCached(dir: string, { cached, hashes }: Cached, found: FoundOutputs): void {
   for (const [i, [name, size]] of cached.entries()) {
     found.cached.set(joinPath(dir, name), { size, hash: hashes?.[i] });
   }
-  if (next > from) await addCached(tree, dir, found, next);
 }
 
 async function addNotes(tree: Tree, dir: string, found: FoundOutputs): Promise<void> {

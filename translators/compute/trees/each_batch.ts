@@ -1,4 +1,4 @@
-/** Computes many outputs of one directory in one request. The recipe, its modules and its further inputs are checked once. */
+/** Computes many outputs of one recipe in one request. The recipe, its modules and its further inputs are checked once. */
 import { Buffer } from "node:buffer";
 import { type MaybePromise, type RequestContext, then } from "../../../9p/mod.ts";
 import { BATCH_BYTES_MAX } from "../../../9p/client_only.ts";
@@ -13,7 +13,8 @@ import { folderOf, type NamedLocation } from "../search/input_locations.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { withLabels } from "../runs/labels.ts";
 import { type Step, stepsOf } from "../runs/steps.ts";
-import type { Claims, EachInputs } from "./each_inputs.ts";
+import type { EachInputs, InputPlace } from "./each_inputs.ts";
+import type { ListedFile } from "./each_listing.ts";
 import { EachOutput } from "./each_output.ts";
 import { FolderReaders } from "../inputs/folder_readers.ts";
 
@@ -38,7 +39,7 @@ interface Common {
   readersAbove(input: object): MaybePromise<number>;
 }
 
-/** An entry of the directory that is a file. */
+/** A file in or below the directory. */
 interface Member {
   readonly index: number;
   readonly name: string;
@@ -58,19 +59,20 @@ interface BatchOptions {
 const unreported = new WeakSet<About>();
 
 /**
- * The outputs of the directory at `names`, from the entry `from` on. Those with small inputs are computed in groups. Each
+ * The outputs that `list` finds in the directory at `names`, from the entry `from` on. Those with small inputs are computed in groups. Each
  * of the others is run, cached and sent to a node as if it came alone.
  */
 export async function makeBatch(
   file: RecipeFile,
   names: readonly string[],
   inputs: EachInputs,
+  list: () => Promise<readonly ListedFile[]>,
   options: BatchOptions,
   call: RequestContext,
   request: Request,
 ): Promise<Made> {
   const common = await commonOf(file, inputs, request);
-  return await new Batch(file, names, inputs, common, options, call).make([...await inputs.list(names)]);
+  return await new Batch(file, names, inputs, common, options, call).make(await list());
 }
 
 class Batch {
@@ -104,7 +106,7 @@ class Batch {
     return this.#bytes < BATCH_BYTES_MAX / 2 && performance.now() < this.#endMs && !this.#isOverQuota;
   }
 
-  async make(entries: readonly [string, Claims][]): Promise<Made> {
+  async make(entries: readonly ListedFile[]): Promise<Made> {
     let next = this.options.from;
     do {
       const groups: Promise<void>[] = [];
@@ -137,11 +139,10 @@ class Batch {
   }
 
   /** Puts an entry into the group, or among those that are made alone. */
-  async #sort(index: number, [name, claims]: [string, Claims], group: SmallMember[]): Promise<void> {
-    if (claims.files.size === 0) return;
+  async #sort(index: number, { name, input: place }: ListedFile, group: SmallMember[]): Promise<void> {
     await this.inputs.search.yieldIfDue();
     this.#open.add(index);
-    const location = await this.#locate(claims);
+    const location = await this.#locate(place);
     // The output's own evaluation reports why its input cannot be read.
     const input = location && this.#joint && !this.#isShared &&
       await this.#readSmall(location).catch(() => undefined);
@@ -159,12 +160,13 @@ class Batch {
   }
 
   /** Undefined where an ordinary evaluation has to report a collision or an error, depend on links, or send a chain of recipes to another node. */
-  async #locate({ files, directory }: Claims): Promise<NamedLocation | undefined> {
-    if (!this.common || files.size > 1 || directory !== undefined) return undefined;
+  async #locate(place: InputPlace | undefined): Promise<NamedLocation | undefined> {
+    if (!this.common || !place) return undefined;
     const { search } = this.inputs;
-    const [{ folder, name }] = files.values();
-    const location = await folder.file(name).catch(() => undefined);
-    const isPlain = location?.path === folderOf(search.server, folder.node) + name;
+    const folder = await this.inputs.folderAt(place).catch(() => undefined);
+    if (!folder) return undefined;
+    const location = await folder.file(place.name).catch(() => undefined);
+    const isPlain = location?.path === folderOf(search.server, folder.node) + place.name;
     return isPlain && !search.isComputed(location.node) ? location : undefined;
   }
 
@@ -236,7 +238,7 @@ class Batch {
     // The command would ask for the same entries again after an empty answer.
     while (this.#alone.length > 0 && (this.#hasRoom || this.#made.length === 0)) {
       const member = this.#alone.shift()!;
-      const path = [...this.names, member.name];
+      const path = [...this.names, ...member.name.split("/")];
       await this.inputs.search.yieldIfDue();
       const output = member.location
         ? new BatchOutput(file, path, member.location, common!)

@@ -25,6 +25,17 @@ export interface Claims {
   readonly files: Map<string, Match>;
   /** The spelled path of an input or folder that makes the name a directory. */
   directory?: string;
+  /** The inputs whose outputs are below the name. Those in a folder that the name mirrors are not among them. */
+  below?: Match[];
+  /** Whether the name mirrors a folder with inputs, or leads to one. */
+  hasFolder?: boolean;
+}
+
+/** Where an input was found: `folder` leads to it from the base of the glob with the index `base`. */
+export interface InputPlace {
+  readonly base: number;
+  readonly folder: readonly string[];
+  readonly name: string;
 }
 
 /**
@@ -33,6 +44,7 @@ export interface Claims {
  */
 export class EachInputs {
   readonly #naming: Naming;
+  readonly #folders = new Map<string, Promise<InputFolder | undefined>>();
 
   private constructor(
     readonly file: RecipeFile,
@@ -97,17 +109,11 @@ export class EachInputs {
   /** The names in a directory of outputs. */
   async list(path: readonly string[]): Promise<Map<string, Claims>> {
     const listed = new Map<string, Claims>();
-    const claimsOn = (name: string) => listed.getOrInsertComputed(name, () => ({ files: new Map() }));
-    const add = async (matches: readonly Match[]) => {
-      for (const [i, match] of matches.entries()) {
-        if (i % INPUTS_AT_ONCE === 0) await this.search.yieldIfDue();
-        if (match.output.length > path.length) {
-          addClaim(claimsOn(match.output[path.length]), match, path.length + 1);
-        }
-      }
-    };
+    const add = (matches: readonly Match[]) => claimsIn(path, matches, this.search, listed);
+    const addFolder = (name: string, { spelled }: InputFolder) =>
+      listed.set(name, { files: new Map(), ...listed.get(name), directory: spelled, hasFolder: true });
     for (const base of this.#isAbovePrefix(path) ? this.bases : []) {
-      if (await base.mayHaveInputs()) claimsOn(this.#naming.prefix[path.length]).directory = base.spelled;
+      if (await base.mayHaveInputs()) addFolder(this.#naming.prefix[path.length], base);
     }
     for (const top of this.#naming.keepsFolders ? await this.mirroredBy(path) : this.bases) {
       const index = await this.#indexOf(top);
@@ -115,7 +121,7 @@ export class EachInputs {
       await add(await this.#present(top, [...index.misnamed, ...index.placeOf(path).below]));
       for (const name of this.#naming.keepsFolders ? index.subfolders : []) {
         const folder = await top.descend([name]);
-        if (await folder?.mayHaveInputs()) claimsOn(name).directory = folder!.spelled;
+        if (await folder?.mayHaveInputs()) addFolder(name, folder!);
       }
     }
     for (const top of this.#naming.keepsFolders ? await this.#foldersFor(path) : []) {
@@ -125,6 +131,20 @@ export class EachInputs {
       );
     }
     return listed;
+  }
+
+  /** Of the only input that claims a name. Undefined for a collision. */
+  placeOf({ files, directory }: Claims): InputPlace | undefined {
+    if (files.size !== 1 || directory !== undefined) return undefined;
+    const [{ folder, name }] = files.values();
+    const base = this.bases.findIndex(({ pattern }) => pattern === folder.pattern);
+    return { base, folder: folder.names, name };
+  }
+
+  /** The folder of an input that was listed, perhaps by an earlier request. Undefined if it is gone. */
+  folderAt({ base, folder }: InputPlace): Promise<InputFolder | undefined> {
+    const key = [base, ...folder].join("/");
+    return this.#folders.getOrInsertComputed(key, () => this.bases[base].descend(folder));
   }
 
   /** A warning for each glob that matches nothing, and for links and dot files that are left out. */
@@ -215,7 +235,7 @@ export class EachInputs {
     let folder: InputFolder | undefined;
     for (const [i, { folder: its, name, output, isCertain }] of inputs.entries()) {
       if (matches.length === max) break;
-      // Every batch lists all outputs, and most need no call.
+      // Most inputs need no call.
       if (its !== listed || !isCertain || i % INPUTS_AT_ONCE === 0) await this.search.yieldIfDue();
       if (its !== listed) folder = await top.descend((listed = its).names);
       if (!folder || !isCertain && !await ignoreErrno(["ELOOP"], folder.file(name))) continue;
@@ -230,6 +250,22 @@ export class EachInputs {
   }
 }
 
+/** Adds the claims of these inputs on the names in a directory of outputs. */
+export async function claimsIn(
+  path: readonly string[],
+  matches: readonly Match[],
+  search: Search,
+  listed = new Map<string, Claims>(),
+): Promise<Map<string, Claims>> {
+  for (const [i, match] of matches.entries()) {
+    if (i % INPUTS_AT_ONCE === 0) await search.yieldIfDue();
+    if (match.output.length <= path.length) continue;
+    const claims = listed.getOrInsertComputed(match.output[path.length], () => ({ files: new Map() }));
+    addClaim(claims, match, path.length + 1);
+  }
+  return listed;
+}
+
 function startsWith(path: readonly string[], start: readonly string[]): boolean {
   return start.every((name, i) => name === path[i]);
 }
@@ -238,5 +274,8 @@ function startsWith(path: readonly string[], start: readonly string[]): boolean 
 function addClaim(claims: Claims, match: Match, depth: number): void {
   const spelled = nameIn(match.folder.spelled, match.name);
   if (match.output.length === depth) claims.files.set(spelled, match);
-  else claims.directory = spelled;
+  else {
+    claims.directory = spelled;
+    (claims.below ??= []).push(match);
+  }
 }
