@@ -1,6 +1,7 @@
 /** `lux9 run` as people call it: a process, its streams and its exit code. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { CAT, command, engineTest, wat } from "../../translators/engine/testing/fixture.ts";
 
 const MAIN = new URL("../main.ts", import.meta.url).pathname;
@@ -11,7 +12,10 @@ interface Box extends AsyncDisposable {
   /** The path of a module's file. */
   module(name: string, bytes: Uint8Array): string;
   /** Runs it to the end on an input. */
-  run(args: readonly string[], input?: string): Promise<{ code: number; out: string; err: string }>;
+  run(
+    args: readonly string[],
+    input?: string | Uint8Array,
+  ): Promise<{ code: number; out: string; err: string }>;
   spawn(args: readonly string[]): Deno.ChildProcess;
   /** What is left in the cache's folder of runs. */
   left(): string[];
@@ -37,7 +41,7 @@ async function box(): Promise<Box> {
     async run(args, input = "") {
       const child = spawn(args);
       const writer = child.stdin.getWriter();
-      await writer.write(new TextEncoder().encode(input)).catch(() => {});
+      await writer.write(typeof input === "string" ? new TextEncoder().encode(input) : input).catch(() => {});
       await writer.close().catch(() => {});
       const { code, stdout, stderr } = await child.output();
       return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
@@ -219,4 +223,15 @@ test("lux9 run is stopped by ^C and leaves nothing", async ({ module, spawn, lef
   await reader.cancel();
   await child.stderr.cancel();
   await writer.abort().catch(() => {});
+});
+
+test("lux9 run ignores an error that the last stage does not read up to, however far the others have read", async ({ run }) => {
+  const lines = Array.from({ length: 400_000 }, (_, i) => `line ${i}\n`);
+  const cut = gzipSync(lines.join("")).subarray(0, -4);
+  const early = await run(["gunzip,grep:line,head:300000"], cut);
+  assert.equal(early.code, 0, early.err);
+  assert.equal(early.out, lines.slice(0, 300_000).join(""));
+  const late = await run(["gunzip,grep:line,head:400001"], cut);
+  assert.equal(late.code, 1);
+  assert.match(late.err, /lux9: gunzip ended with exit code 1\n$/);
 });

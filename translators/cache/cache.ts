@@ -145,7 +145,7 @@ export class ResultCache {
 
   /**
    * The result of that key, which the caller must release. Asynchronous if it is long and has not been
-   * checked since the start; undefined where there is none, or its file was removed from outside.
+   * checked since the start; undefined where there is none, or its file was removed or changed from outside.
    */
   get(key: string): MaybePromise<Result | undefined> {
     return then(this.#find(key), (result) => this.#held(key, result));
@@ -154,11 +154,11 @@ export class ResultCache {
   #held(key: string, result: Result | undefined): Result | undefined {
     try {
       result?.hold();
-      return result;
-    } catch {
-      if (this.#entries.get(key)?.result === result) this.#remove(key);
-      return undefined;
-    }
+      if (!result?.isDamaged) return result;
+      result.release();
+    } catch { /* Its file was removed. */ }
+    if (this.#entries.get(key)?.result === result) this.#remove(key);
+    return undefined;
   }
 
   #find(key: string): MaybePromise<Result | undefined> {
@@ -268,8 +268,9 @@ export class ResultCache {
     const fileBytes = about.size + trailer.byteLength;
     this.#forget(key);
     if (!this.#makeRoom(fileBytes)) return this.passing(key, spool, about);
-    const result = new Result(key, about, join(this.folder, key));
-    renameSync(spool.path, result.path);
+    const path = join(this.folder, key);
+    renameSync(spool.path, path);
+    const result = new Result(key, about, path);
     spool.end();
     this.#add(key, fileBytes, user, result);
     return result;
@@ -389,7 +390,9 @@ export class ResultCache {
 
   /** Concurrent callers share one check. */
   #checkLong(about: About, path: string, key: string): Promise<Result | undefined> {
-    const check = async () => await isWhole(path, about) ? new Result(key, about, path) : undefined;
+    // Made first, so that it notices a write during the check.
+    const result = new Result(key, about, path);
+    const check = async () => await isWhole(path, about) ? result : undefined;
     return this.#checking.getOrInsertComputed(
       key,
       () => this.#checks.run(check).finally(() => this.#checking.delete(key)),

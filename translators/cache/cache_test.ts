@@ -83,6 +83,20 @@ for (const size of [0, 1000, 200_000, 3_000_000]) {
     }));
 }
 
+Deno.test("ResultCache does not believe a file that was changed while the node runs", () =>
+  inFolder(async (folder) => {
+    const cache = new ResultCache(folder);
+    const bytes = filled(200_000);
+    const { path } = await putFile(cache, key(1), bytes);
+    deepStrictEqual(contents(await cache.get(key(1))), bytes);
+    const whole = await Deno.readFile(path);
+    await Deno.writeFile(path, whole.with(1000, whole[1000] ^ 1));
+    // The file system's clock may not have advanced since the first write.
+    await Deno.utime(path, new Date(), new Date(Date.now() + 1000));
+    strictEqual(await cache.get(key(1)), undefined);
+    strictEqual(cache.files, 0);
+  }));
+
 Deno.test("ResultCache lets go what was used least recently, and who reads it goes on", () =>
   inFolder(async (folder) => {
     const cache = new ResultCache(folder, { bytesMax: 400_000 });

@@ -1,4 +1,4 @@
-import { closeSync, openSync, readSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync, type Stats, statSync } from "node:fs";
 import { Slice } from "../../lib/async/turns.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { NineError } from "../../os/mod.ts";
@@ -16,6 +16,7 @@ export class Result {
   readonly closed = new Subscribers();
   #fd = -1;
   #readers = 0;
+  readonly #stamp: string | undefined;
 
   constructor(
     readonly key: string,
@@ -24,6 +25,7 @@ export class Result {
     bytes?: Uint8Array,
   ) {
     this.bytes = bytes;
+    this.#stamp = bytes ? undefined : stampOf(statSync(path, { throwIfNoEntry: false }));
   }
 
   get size(): number {
@@ -33,6 +35,11 @@ export class Result {
   /** Its file takes room on the disk until it is closed, also if it is removed. */
   get isOpen(): boolean {
     return this.#fd >= 0;
+  }
+
+  /** Whether another program has written to its file. The result is held. */
+  get isDamaged(): boolean {
+    return this.isOpen && stampOf(fstatSync(this.#fd)) !== this.#stamp;
   }
 
   /** Keeps the bytes readable until `release`, even if the result is evicted. EIO if the file is gone. */
@@ -78,4 +85,9 @@ export class Result {
     }
     return readSync(this.#fd, into, 0, count, offset);
   }
+}
+
+/** Without the change time, which the eviction of an open result alters. */
+function stampOf(stats: Stats | undefined): string | undefined {
+  return stats && `${stats.ino} ${stats.size} ${stats.mtimeMs}`;
 }

@@ -89,7 +89,7 @@ export interface PipelineOptions extends Pick<LocalStage, "file" | "willEnd"> {
 export interface StepResult {
   readonly step: Step;
   readonly result: RunResult;
-  /** The step failed after the next step had stopped reading, so its failure does not count. */
+  /** A later step has succeeded without reading up to a failure, so this step's does not count. How far it came is a matter of timing. */
   readonly isMoot: boolean;
 }
 
@@ -117,7 +117,7 @@ export async function runPipeline(steps: readonly Step[], options: PipelineOptio
           spool: files[i].path,
           onProgress: (bytes) => files[i].grew(bytes),
           // jq answers the good rows and then fails for the bad ones. An earlier stage may fail behind all that the next one reads.
-          survives: i === steps.length - 1 ? ["exit code"] : GUEST_FAILURES,
+          survives: i === steps.length - 1 ? ["exit code"] : [...GUEST_FAILURES, "input"],
         },
         timeMs: options.timeMs,
         signal: aborters[i].signal,
@@ -148,11 +148,10 @@ export async function runPipeline(steps: readonly Step[], options: PipelineOptio
       }
     }
     const results = await Promise.all(runs);
-    return results.map((result, i) => {
-      const after = results[i + 1];
-      const isMoot = after !== undefined && !after.failure && !files[i].hasFailedReader;
-      return { step: steps[i], result, isMoot };
-    });
+    const lastSatisfied = results.findLastIndex((result, i) =>
+      !result.failure && !files[i - 1]?.hasFailedReader
+    );
+    return results.map((result, i) => ({ step: steps[i], result, isMoot: i < lastSatisfied }));
   } finally {
     options.signal.removeEventListener("abort", abortAll);
     for (const file of files) file.close();

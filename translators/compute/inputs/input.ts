@@ -185,7 +185,11 @@ export function resultInput(
     },
     whole: () => result.bytes,
     read: (offset, into) => result.read(offset, into),
-    verify() {},
+    verify() {
+      if (result.isDamaged) {
+        throw new NineError("ESTALE", `The cached result ${result.path} was changed: read the file again`);
+      }
+    },
     close: () => result.release(),
   };
 }
