@@ -5,7 +5,8 @@ import { visible } from "./escape.ts";
  * such as the invisible one in many Persian words, are written as bytes in `$'…'`. The escape would otherwise become part of the name.
  */
 export function shellWord(word: string): string {
-  const quoted = quoteForSh(word);
+  // `visible` would double a backslash, unless a pair of quotes follows it. Those change nothing in any shell.
+  const quoted = quoteForSh(word).replace(/\\(?!x|'')/g, "\\''");
   if (visible(quoted) === quoted) return quoted;
   const asBytes = (char: string): string => new TextEncoder().encode(char).toHex().replace(/../g, "\\x$&");
   return `$'${
