@@ -30,6 +30,8 @@ export async function runCommand(
       return rename(name, line.at(1), mesh);
     case "addresses":
       return mesh.introduce(name, line.list("at") ?? []);
+    case "deployed":
+      return mesh.noteDeployed([mesh.kept.named(name).key]);
     case "cancel":
       return cancel(name, mesh);
     case "pause":

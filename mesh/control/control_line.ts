@@ -98,6 +98,7 @@ const USAGES = {
     "invite KEY [role=ROLE] [expires=SECONDS-SINCE-1970] [uses=COUNT] [replaces=NODE] [only=VOLUME] [keep]",
   cancel: "cancel INVITATION-ID",
   addresses: "addresses NODE [at=ADDRESS,ADDRESS]",
+  deployed: "deployed NODE",
   rename: "rename NODE NEW-NAME",
   revoke: "revoke NODE [recovery=KEY]",
   role: "role NODE ROLE [recovery=KEY]",

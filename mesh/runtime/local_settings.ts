@@ -14,6 +14,8 @@ const schema = z.object({
   addresses: z.record(key, z.array(address).max(32)).default({}),
   /** Addresses of members that the owner has given, by key. A member behind a router may not know them itself. */
   introduced: z.record(key, z.array(address).max(INTRODUCED_MAX)).optional(),
+  /** The members that `lux9 deploy` has set up. Unlike a laptop, they are meant to be always on. */
+  deployed: z.array(key).optional(),
   /** The highest rule set that each member was ready for when it was last seen, by key. */
   ruleSets: z.record(key, z.int()).optional(),
   /** This node's subscriptions, by the id of the share. */

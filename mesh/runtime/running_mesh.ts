@@ -296,6 +296,13 @@ export class RunningMesh {
     this.#net?.learn(key, valid);
   }
 
+  /** Remembers that these members are deployed hosts. */
+  noteDeployed(keys: readonly Key[]): void {
+    const known = this.settings.deployed ?? [];
+    const deployed = [...new Set([...known, ...keys])].filter((key) => this.#member(key));
+    if (deployed.join() !== known.join()) this.#stored.remember({ deployed });
+  }
+
   async pause(isPaused: boolean): Promise<void> {
     if (isPaused === this.isPaused) return;
     this.settings = { ...this.settings, isPaused };
