@@ -5,6 +5,7 @@ import { c, errno, failure, OPEN, SIG_IGN, SIGXFSZ } from "../../os/libc/mod.ts"
 import { setattr } from "./operations/change.ts";
 import { create, make } from "./operations/creation.ts";
 import { fsync, read, write } from "./operations/data.ts";
+import type { FileWatch } from "./file_watch.ts";
 import type { Handle } from "./handle.ts";
 import { Inotify } from "./libc/inotify.ts";
 import { list } from "./operations/listing.ts";
@@ -28,6 +29,8 @@ export type HostServer =
     sync(): Promise<void>;
     /** Reports what other programs change, by inotify, to one watcher at a time. */
     readonly watch: Watch<Dentry>;
+    /** Adds a file or directory to a watch. False if its changes could go unheard. */
+    watchFile(dentry: Dentry, watch: FileWatch): boolean;
   };
 
 /**
@@ -81,6 +84,28 @@ export function host(folder: string, options: HostOptions): HostServer {
     return tree.watches.watcher === watcher ? tree.watches.add(dir, fd) : undefined;
   }
 
+  function watchFile(dentry: Dentry, watch: FileWatch): boolean {
+    if (options.ownMounts?.settle() !== undefined) throw new NineError("EAGAIN", "The mounts are being read");
+    descriptors.begin();
+    const fd = descriptors.of(dentry);
+    const { inode } = dentry;
+    if (dentry.isRoot) watch.addCheck(() => isRoot(inode));
+    return watch.add(inode, fd);
+  }
+
+  /** No event tells that the folder's path leads to another folder. */
+  function isRoot(inode: Dentry["inode"]): boolean {
+    if (options.ownMounts?.settle() !== undefined) return false;
+    descriptors.begin();
+    try {
+      descriptors.of(tree.root);
+    } catch {
+      // The caller then looks at the files, and gets the error.
+      return false;
+    }
+    return tree.root.inode === inode;
+  }
+
   return {
     hasGlobalQids: true,
 
@@ -126,6 +151,7 @@ export function host(folder: string, options: HostOptions): HostServer {
     listxattr: begin(listxattr),
     setxattr: begin(changing(setxattrOfSameVersion, eventNamesOf)),
     watch: begin(watch),
+    watchFile,
 
     async sync() {
       descriptors.begin();

@@ -12,8 +12,8 @@ const LEASE_SEC = 60;
 /** No event tells that the folder's path leads to another folder, s. */
 const ROOT_LEASE_SEC = 1;
 /** statfs(2) f_type of file systems that only this kernel changes. */
-const LOCAL_MAGICS = new Set([...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC]);
-const OF_NAMES = IN.CREATE | IN.DELETE | IN.MOVED_FROM | IN.MOVED_TO;
+export const LOCAL_MAGICS = new Set([...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC]);
+export const OF_NAMES = IN.CREATE | IN.DELETE | IN.MOVED_FROM | IN.MOVED_TO;
 const OF_FILES = IN.MODIFY | IN.ATTRIB;
 /** How long changes are batched. */
 const GATHER_MS = 10;

@@ -24,6 +24,8 @@ import type { FindOffers } from "./missing_modules.ts";
 import { storedFilesOnly } from "./stored_files_only.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import type { Mounted } from "./input_watches.ts";
+import type { Namespace } from "../../namespace/mod.ts";
+import { reportingLooks } from "./reporting_looks.ts";
 import { pathOnNode } from "./path_on_node.ts";
 import type { LinkJudge } from "../containment/link_judge.ts";
 import type { RecipeApprovals } from "../containment/recipe_approvals.ts";
@@ -38,6 +40,8 @@ export interface ComputedFilesOptions {
   /** The tree without computed files, and its root. */
   readonly tree: Server;
   readonly root: () => object;
+  /** Reports the changes in that tree. */
+  readonly namespace: Namespace;
   /** Whether a directory of that tree is a union of several. */
   readonly isUnion: (dir: object) => boolean;
   /** Whether a directory is a union, or has a mount point among its names. */
@@ -142,6 +146,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
         const inPaths = options.inPaths(node);
         return inPaths && pathTarget(inPaths);
       },
+      namespace: options.namespace,
       hasMounts: options.hasMounts,
       holderOf: options.holderOf,
       refusedTexts: await options.refusedTexts(),
@@ -186,7 +191,11 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     };
   }
 
-  const withRecipes = withOutputs(tree, {
+  const watched = reportingLooks(
+    tree,
+    (call, node, name) => loaded?.outputs.proofOf(call)?.addFile(node, name),
+  );
+  const withRecipes = withOutputs(watched, {
     isUnion,
     onLimit: options.onLimit,
     onWatch: (directory) => loaded?.events?.watch(directory),

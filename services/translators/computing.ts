@@ -27,6 +27,8 @@ import { builtInFolder } from "./built_in_modules.ts";
 import { type FindOffers, MissingModules } from "./missing_modules.ts";
 import { inputRefusal, moduleRefusal } from "./refusals_below_n.ts";
 import type { Mounted } from "./input_watches.ts";
+import type { Namespace } from "../../namespace/mod.ts";
+import { NamespaceWatch } from "./namespace_watch.ts";
 import { OutputEvents } from "./output_events.ts";
 
 type Server = FileServer<object, unknown>;
@@ -46,6 +48,7 @@ export interface ComputingOptions {
   readonly outputOf: (node: object) => Output | undefined;
   /** The file or folder that a node stands for, if it is below `/x`. */
   readonly targetOf: (node: object) => object | undefined;
+  readonly namespace: Namespace;
   readonly hasMounts: OutputsOptions["hasMounts"];
   /** The directory that has a stored file's name: in a union, one of the members. */
   readonly holderOf: (node: object) => object;
@@ -107,6 +110,7 @@ export class Computing {
       outputOf,
       targetOf: options.targetOf,
       hasMounts: options.hasMounts,
+      watch: () => new NamespaceWatch(options.namespace),
       checkInput,
       outputName,
       timesFile: join(home, "cache", "times"),
@@ -209,6 +213,7 @@ export class Computing {
   async close(): Promise<void> {
     this.reportTo(undefined);
     this.outputs.trees.close();
+    this.outputs.proofs.close();
     await this.#engine?.close();
     await this.outputs.times.save();
     await this.#cache.close();

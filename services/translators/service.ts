@@ -64,6 +64,7 @@ export const translators = declareService({
         );
         return new MeshPeers(namespace, call, mesh);
       },
+      namespace,
       closed: paths.closedToTranslators,
       terms: scheduler.translatorTerms,
     });

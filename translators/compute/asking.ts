@@ -6,6 +6,7 @@ import type { Input } from "./inputs/input.ts";
 import type { Pins } from "./inputs/stored_input.ts";
 import type { OpenTree } from "./trees/tree.ts";
 import { FolderReaders } from "./inputs/folder_readers.ts";
+import type { Proof } from "./proofs/proof.ts";
 import { ALL_READERS } from "./inputs/readers.ts";
 
 /** The longest chain of computed files. */
@@ -32,7 +33,7 @@ interface Shared {
   readonly stored: Input[];
   /** The directories of the recipes with `each` whose outputs have been used. */
   readonly eachDirectories: Set<string>;
-  readonly folderReaders: FolderReaders;
+  folderReaders: FolderReaders;
   /** The read bits that the directories above the inputs leave, as far as those have been found. */
   readers: number;
   readonly pins: Pins;
@@ -44,6 +45,10 @@ interface Shared {
   isForListing?: boolean;
   /** Batches are computing the outputs of recipes with `each`, so this request must not begin any of those. */
   isBesideBatches?: boolean;
+  /** Records what the request looks at from some point on. */
+  proof?: Proof;
+  /** A proof has spared it the opening of some inputs, so `stored` is incomplete. */
+  hasProvedInputs?: boolean;
 }
 
 /** An evaluation that is under way. With `start` false, it wants only cached results. */
@@ -117,6 +122,18 @@ export class Asking {
     this.shared.evaluations.set(id, evaluation);
   }
 
+  /** Begins a proof. What the request has found before was not watched, so it has to be found again. */
+  record(proof: Proof): void {
+    const { shared } = this;
+    shared.proof = proof;
+    shared.folderReaders = new FolderReaders();
+    for (const [id, evaluation] of [...shared.evaluations]) {
+      shared.evaluations.delete(id);
+      // It stays held, under an id that nobody asks for.
+      shared.evaluations.set(Symbol(), evaluation);
+    }
+  }
+
   /** One more input; E2BIG where there are too many. */
   count(more = 1): void {
     const { inputsMax } = this.shared;
@@ -139,6 +156,7 @@ export class Asking {
 
   /** Releases the evaluations when the request ends, successfully or not. */
   end(): void {
+    this.shared.proof?.endRequest();
     for (const evaluation of this.shared.evaluations.values()) evaluation.release();
     this.shared.evaluations.clear();
     for (const { inputs } of this.shared.trees.values()) inputs.release();

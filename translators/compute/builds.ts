@@ -13,7 +13,7 @@ export interface Build {
   readonly id: string;
 }
 
-/** A computed input, as a pass has found it. */
+/** A computed input, as a request has found it. */
 export interface Examined extends Pick<Input, "mtimeSec" | "readers" | "isUnrepeatable" | "notes"> {
   readonly user: RequestContext["user"];
   /** Of its result in the cache. */

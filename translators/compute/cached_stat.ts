@@ -46,6 +46,11 @@ export function cachedStat(
   });
 }
 
+/** Whether a remembered answer may stand for the user's own look at the files. */
+export function mayUseProofs({ copies }: Outputs, call: RequestContext): boolean {
+  return readsEverything(call) && !call.user.exports && !copies.of(call);
+}
+
 /** For other users, only opening an input shows whether they may read it. */
 export function readsEverything({ user }: RequestContext): boolean {
   return user.standing === "owner" && !user.scopes;

@@ -30,6 +30,8 @@ import { InputIndexes } from "./trees/input_indexes.ts";
 import { UnseenNotes } from "./unseen_notes.ts";
 import { ChangeTimes } from "./change_times.ts";
 import { Asking } from "./asking.ts";
+import type { Proof, TreeWatch } from "./proofs/proof.ts";
+import { Proofs } from "./proofs/proofs.ts";
 import { PublishedCopies } from "./published_copies.ts";
 
 /** Parsed recipes are remembered up to this much text, where each counts a kilobyte more. */
@@ -71,6 +73,8 @@ export interface OutputsOptions {
   readonly whoHas?: (output: string, module: string) => Promise<NineError | undefined>;
   /** The error for a recipe whose input lies in a folder that is missing here, if another node may have hidden that. */
   readonly whoHides?: (recipe: string, folder: string) => NineError | undefined;
+  /** Without it, every request examines all its inputs. */
+  readonly watch?: () => TreeWatch;
   /** Opened for one computed file; 50,000. */
   readonly inputsMax?: number;
   /** Where the modification times of outputs are saved. */
@@ -95,17 +99,24 @@ export class Outputs {
   readonly trees: Trees;
   readonly times: ChangeTimes;
   readonly inputIndexes: InputIndexes;
+  readonly proofs: Proofs;
 
   constructor(readonly options: OutputsOptions) {
     this.known = new HashCache(options.compute.cache);
     this.trees = new Trees(options.compute.library);
-    this.inputIndexes = new InputIndexes(options);
+    this.proofs = new Proofs(options.watch);
+    this.inputIndexes = new InputIndexes(options, this.proofs);
     this.times = new ChangeTimes(options.timesFile);
   }
 
   /** Whether a call is part of an evaluation, such as a recipe's search for its inputs. */
   isEvaluating(call: RequestContext): boolean {
     return Asking.of(call) !== undefined;
+  }
+
+  /** The proof that the request behind a call is recording. */
+  proofOf(call: RequestContext): Proof | undefined {
+    return this.proofs.isEmpty ? undefined : Asking.of(call)?.asking.shared.proof;
   }
 
   /** The output of the recipe at a node. */

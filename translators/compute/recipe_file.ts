@@ -11,6 +11,7 @@ import { pathOf, type Search } from "./search/input_locations.ts";
 import { readsEverything } from "./cached_stat.ts";
 import { type FurtherLocation, furtherLocations } from "./search/further_locations.ts";
 import { USING_FILES_MAX } from "../manifest/manifest.ts";
+import { addModules, addRecipe } from "./proofs/recipe_facts.ts";
 import { DotFiles } from "./search/dot_files.ts";
 
 /** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
@@ -43,6 +44,17 @@ export class RecipeFile {
 
   /** For a walk. Undefined if it cannot be read: its output is then a file, and opening that gives the reason. */
   peek(call: RequestContext): MaybePromise<Recipe | undefined> {
+    const proof = this.outputs.proofOf(call);
+    if (!proof) return this.#peek(call);
+    return then(this.#peek(call), (recipe) => {
+      // The modules decide whether the output is a directory.
+      if (recipe) addModules(proof, this.outputs.options.compute.library, recipe.stages);
+      else proof.end();
+      return recipe;
+    });
+  }
+
+  #peek(call: RequestContext): MaybePromise<Recipe | undefined> {
     return then(this.outputs.options.files.getattr(this.node, undefined, call), (attr) => {
       const known = this.outputs.parsedAs(identityOf(attr));
       if (known) return known;
@@ -111,7 +123,11 @@ export class RecipeFile {
     { path, stages, exclude, digest }: ReadRecipe,
     { call, asking, inputs }: Request,
   ): { search: Search; depends: string[] } {
-    const { files, root, isBeyond, outputOf, targetOf } = this.outputs.options;
+    const { files, root, isBeyond, outputOf, targetOf, compute } = this.outputs.options;
+    if (asking.shared.proof) {
+      const checkReach = () => this.checkReach(digest, root());
+      addRecipe(asking.shared.proof, compute.library, { id: this.id, stages, checkReach });
+    }
     const depends = ownDependencies(path, stages);
     const exclusion = exclude && new Exclusion(exclude.map((glob) => this.inputPath(path, glob)));
     const search: Search = {

@@ -97,7 +97,8 @@ export class Inotify {
   async close(): Promise<void> {
     c.write(this.#bell, Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0), 8);
     await this.#waiting;
-    c.close(this.#fd);
     c.close(this.#bell);
+    // The kernel waits until it has freed all watches.
+    await c.closeInThread(this.#fd);
   }
 }

@@ -29,7 +29,8 @@ class Project {
   });
   readonly #outputs: Outputs;
 
-  constructor() {
+  /** With `isWatched`, it claims that nothing ever changes. */
+  constructor(isWatched = false) {
     const { server } = this.#with;
     const files: typeof server = {
       ...server,
@@ -47,7 +48,8 @@ class Project {
         return entries;
       },
     };
-    const library = { get: () => ({ manifest: {} }) };
+    const manifest = {};
+    const library = { get: () => ({ manifest, grants: [] }) };
     this.#outputs = new Outputs({
       compute: { builds: this.builds, library, cache: {} } as unknown as Compute,
       files,
@@ -56,6 +58,9 @@ class Project {
       outputOf: (node) => this.#with.outputOf(node) as Output | undefined,
       outputName,
       hasMounts: () => this.hasMounts,
+      watch: isWatched
+        ? () => ({ add: () => true, hasChanged: () => false, [Symbol.dispose]() {} })
+        : undefined,
     });
   }
 
@@ -110,13 +115,14 @@ const FORMS = [
   { each: "t/**/*.md", as: "en/v1/{dir}/{stem}.html", perFolder: 5, isInPass: false },
   { each: "t/**/*", as: "{dir}/{stem}/index.html", perFolder: 1000, isInPass: false },
   { each: "t/**/*.md", as: "{stem}.html", perFolder: 5, isInPass: true },
+  { each: "t/**/*.md", as: "{stem}.htm", perFolder: 1, isInPass: false, isWatched: true },
   { each: "t/**/*.md", as: "{stem}/{dir}-index.html", perFolder: 5, isInPass: true },
 ];
 
-for (const { each, as, perFolder, isInPass } of FORMS) {
+for (const { each, as, perFolder, isInPass, isWatched } of FORMS) {
   Deno.test(`EachInputs: ten times the inputs cost at most twelve times as much, for ${each} as ${as}`, async () => {
     async function costOf(count: number): Promise<number> {
-      const project = new Project();
+      const project = new Project(isWatched);
       await project.write("/out.fn", `each: ${each}\nas: "${as}"\npipe: head\n`);
       for (let i = 0; i < count; i++) {
         await project.write(`/t/${perFolder === 0 ? "" : `${Math.floor(i / perFolder)}/`}p${i}.md`);

@@ -1,6 +1,7 @@
 import type { Naming } from "../../recipe/mod.ts";
 import { readsEverything } from "../cached_stat.ts";
-import type { OutputsOptions } from "../outputs.ts";
+import type { Outputs, OutputsOptions } from "../outputs.ts";
+import { Asking } from "../asking.ts";
 import type { ReadRecipe } from "../recipe_file.ts";
 import type { InputFolder } from "./input_folder.ts";
 import { InputIndex } from "./input_index.ts";
@@ -16,7 +17,7 @@ export class InputIndexes {
   readonly #shared = new Table();
   readonly #byPass = new WeakMap<object, Table>();
 
-  constructor(readonly options: OutputsOptions) {}
+  constructor(readonly options: OutputsOptions, readonly proofs: Outputs["proofs"]) {}
 
   async of(top: InputFolder, recipe: ReadRecipe, naming: Naming): Promise<InputIndex> {
     const { call, server } = top.search;
@@ -28,10 +29,16 @@ export class InputIndexes {
     if (known) return known;
     const shared = readsEverything(call) ? this.#shared : undefined;
     let index = shared?.get(key);
+    const asking = shared && !pass && !call.user.exports && !top.search.copies
+      ? Asking.of(call)?.asking
+      : undefined;
+    if (index && asking && this.proofs.find(key, asking) === index) return index;
+    const remember = asking && this.proofs.begin(key, asking);
     if (!index || !await index.isCurrent(top)) {
       index = await InputIndex.of(top, naming, this.options);
       if (index.folders.every(({ stamp }) => stamp !== undefined)) shared?.set(key, index);
     }
+    if (shared?.get(key) === index) remember?.(index, index.folders.length);
     ofPass?.set(key, index);
     return index;
   }

@@ -76,6 +76,8 @@ export class OutputTree {
 
   /** The listing that has these names, as the inputs are now. At once, if this user has just asked. */
   listed(names: readonly string[], call: RequestContext): MaybePromise<Listed> {
+    // A recent listing is taken without a look at all that it depends on.
+    this.source.outputs.proofOf(call)?.giveUp();
     const recent = this.#recent;
     const listed = recent?.user === call.user && performance.now() < recent.untilMs && recent.listed.deref();
     const list = () => this.use(names, call, (open) => open);
@@ -106,7 +108,8 @@ export class OutputTree {
         stored,
         listed: new WeakRef(open),
       };
-      this.#recent = stored.length > RECENT_INPUTS_MAX ? undefined : recent;
+      const isShort = stored.length <= RECENT_INPUTS_MAX && !asking.shared.hasProvedInputs;
+      this.#recent = isShort ? recent : undefined;
       return await act(open, asking);
     });
   }
@@ -118,6 +121,8 @@ export class OutputTree {
     call: RequestContext,
     start: boolean,
   ): Promise<OpenTree | undefined> {
+    // The tree may have been opened before the proof began.
+    asking.shared.proof?.giveUp();
     let open = await this.#openTop(asking, call, start);
     for (let next; open && (next = open.listing.unlistedOnWay(names.slice(open.top.length)));) {
       const listing = await this.#listBelow(open, next.key, call, start);
