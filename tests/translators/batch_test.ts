@@ -1,9 +1,12 @@
 /** Builds of many small outputs. */
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
+import { computeAll } from "../../cli/translators/outputs/compute_all.ts";
+import { beginPass } from "../../cli/translators/outputs/begin_pass.ts";
+import { Mirror } from "../../cli/translators/outputs/mirror.ts";
 import { inFolder, lux9 } from "../support/lux9_command.ts";
 import { makeHome, TestNode } from "../support/node.ts";
-import { test } from "./computing_node.ts";
+import { computingNode, test } from "./computing_node.ts";
 
 const COUNT = 40;
 
@@ -66,4 +69,52 @@ test("a build shares cache files, and is right after a kill of its node and afte
     for (const path of packs().slice(1)) Deno.truncateSync(path, Deno.statSync(path).size >> 1);
     await using _node = await TestNode.start({ home });
     await build("b", "v2");
+  }));
+
+test("outputs of outputs are computed in groups, known as cached, and copied without an open", () =>
+  inFolder(async (top) => {
+    await using computing = await computingNode([], { data: "volume" });
+    const { tree, node } = computing;
+    for (let i = 0; i < COUNT; i++) await tree.writeFile(`/data/${i}.txt`, `${i}\n${i}\nc\n`);
+    await tree.writeFile("/data/mid.fn", "each: '*.txt'\nas: '{stem}.mid'\npipe: head:2\n");
+    await tree.writeFile("/data/out.fn", "each: mid/*\npipe: head:1\n");
+    let requests = 0;
+    const counting = new Proxy(tree, {
+      get(_, name: "walk") {
+        if (["walk", "open"].includes(name)) requests++;
+        return tree[name].bind(tree);
+      },
+    });
+    async function build(to?: string, isStrict = false) {
+      requests = 0;
+      await beginPass(tree, false);
+      const mirror = to === undefined ? undefined : new Mirror(`${top}/${to}`, "/data/out");
+      const { report } = await computeAll(counting, "/data/out", {
+        jobs: 16,
+        isStrict,
+        mirror,
+        onMessage() {},
+      });
+      return report;
+    }
+
+    assert.equal((await build()).computed, COUNT);
+    assert.ok([...Deno.readDirSync(`${node.home}/cache/results`)].length <= 2);
+    assert.equal((await build()).cached, COUNT);
+    await using out = await tree.walk("/data/out");
+    const { cached } = JSON.parse(new TextDecoder().decode(await out.getxattr("user.lux9.make")));
+    assert.equal(cached.length, COUNT);
+
+    assert.equal((await build("empty")).mirror!.written, COUNT);
+    assert.ok(requests < COUNT / 2, `${requests} requests`);
+    await tree.writeFile("/data/7.txt", "new\n");
+    assert.equal((await build("empty")).computed, 1);
+    assert.equal(Deno.readTextFileSync(`${top}/empty/7.mid`), "new\n");
+
+    await tree.writeFile("/data/mid.fn", "each: ['*.txt', '*.none']\nas: '{stem}.mid'\npipe: head:2\n");
+    assert.equal(
+      (await build(undefined, true)).failed.length,
+      COUNT,
+      "the notes of mid apply to each output",
+    );
   }));

@@ -145,6 +145,12 @@ export class Mirror {
     }
   }
 
+  /** Whether the folder has no copy of an output, by its record or in fact. */
+  lacks(path: string): boolean {
+    const name = this.#nameOf(path);
+    return !this.#copies.has(name) || !exists(join(this.folder, name));
+  }
+
   end(): void {
     this.#save();
   }

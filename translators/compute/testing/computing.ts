@@ -12,7 +12,7 @@ import { theLibrary } from "../../engine/testing/fixture.ts";
 import { WasmEngine } from "../../engine/mod.ts";
 import { wasmOf } from "../../wasmtime/wat.ts";
 import { Grants, Library } from "../../library/mod.ts";
-import { Compute, type Opened, type Output, Outputs } from "../mod.ts";
+import { Compute, type Opened, type Output, Outputs, type Peers } from "../mod.ts";
 
 const GALLERY = fileURLToPath(new URL("../../gallery", import.meta.url));
 const never = new AbortController().signal;
@@ -20,6 +20,7 @@ const never = new AbortController().signal;
 interface Options extends CacheOptions {
   readonly inputsMax?: number;
   readonly workersMax?: number;
+  readonly peers?: Peers;
   /** Further modules as WAT, each with the rest of its manifest. */
   readonly modules?: Readonly<Record<string, readonly [wat: string, manifest: string]>>;
 }
@@ -62,7 +63,7 @@ export class Computing {
     return new Computing(await Deno.makeTempDir(), options);
   }
 
-  constructor(readonly home: string, { inputsMax, workersMax, modules: own = {}, ...cache }: Options) {
+  constructor(readonly home: string, { inputsMax, workersMax, peers, modules: own = {}, ...cache }: Options) {
     const modules = join(home, "modules");
     for (const name of ["grep", "head", "sort", "wc"]) {
       this.#install(modules, name, Deno.readFileSync(join(GALLERY, name, "module.wasm")));
@@ -97,6 +98,7 @@ export class Computing {
       outputOf,
       outputName,
       inputsMax,
+      peers,
     });
   }
 

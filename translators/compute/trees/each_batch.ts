@@ -2,21 +2,18 @@
 import { Buffer } from "node:buffer";
 import { type MaybePromise, type RequestContext, then } from "../../../9p/mod.ts";
 import { BATCH_BYTES_MAX } from "../../../9p/client_only.ts";
-import { readBytes } from "../../../lib/io/read_bytes.ts";
-import type { About, Result } from "../../cache/mod.ts";
+import type { About } from "../../cache/mod.ts";
 import { ALL_READERS } from "../inputs/readers.ts";
-import { type JointOutput, type JointRuns, SMALL_INPUT_BYTES_MAX } from "../runs/joint_runs.ts";
-import { Evaluation } from "../evaluation.ts";
-import { type Input, SHORT_BYTES } from "../inputs/input.ts";
+import type { Evaluation } from "../evaluation.ts";
 import type { Made, Request } from "../output.ts";
 import { folderOf, type NamedLocation } from "../search/input_locations.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { withLabels } from "../runs/labels.ts";
-import { type Step, stepsOf } from "../runs/steps.ts";
+import { type Common, commonOf } from "./each_common.ts";
+import { EachGroups, type GroupMember, type GroupResult } from "./each_groups.ts";
 import type { EachInputs, InputPlace } from "./each_inputs.ts";
 import type { ListedFile } from "./each_listing.ts";
 import { EachOutput } from "./each_output.ts";
-import { FolderReaders } from "../inputs/folder_readers.ts";
 
 /** No output is begun after this time, so that the command can show progress, and a change of the recipe soon counts. */
 const BATCH_MS = 1000;
@@ -27,27 +24,17 @@ const GROUPS_AT_ONCE = 2;
 /** So many outputs outside groups are collected before they are made. */
 const ALONE_MAX = 256;
 
-/** The part of an evaluation that is the same for all outputs. */
-interface Common {
-  readonly steps: readonly Step[];
-  readonly further: readonly Input[];
-  readonly using: readonly string[];
-  readonly depends: readonly string[];
-  /** Those of the recipes with `each` from which further inputs are computed. */
-  readonly directories: readonly string[];
-  /** The read bits that the directories above an input, and above the further ones, leave. */
-  readersAbove(input: object): MaybePromise<number>;
-}
-
 /** A file in or below the directory. */
 interface Member {
   readonly index: number;
   readonly name: string;
   /** Of its input, if that is a plain stored file. */
   readonly location: NamedLocation | undefined;
+  /** Whether it could join a group by now. */
+  readonly mayJoin?: () => boolean;
 }
 
-type SmallMember = Member & JointOutput & { readonly location: NamedLocation };
+type SmallMember = Member & { readonly joined: GroupMember };
 
 interface BatchOptions {
   readonly from: number;
@@ -72,7 +59,9 @@ export async function makeBatch(
   request: Request,
 ): Promise<Made> {
   const common = await commonOf(file, inputs, request);
-  return await new Batch(file, names, inputs, common, options, call).make(await list());
+  const groups = common &&
+    EachGroups.of(inputs, common, { request, call, jobs: Math.min(options.jobs, JOBS_MAX / 2) });
+  return await new Batch(file, names, inputs, common, groups, options, call).make(await list());
 }
 
 class Batch {
@@ -81,10 +70,8 @@ class Batch {
   /** The entries that have been begun, and are not in the answer. */
   readonly #open = new Set<number>();
   readonly #alone: Member[] = [];
-  /** Undefined if no output can be in a group. */
-  readonly #joint: JointRuns | undefined;
-  /** Other nodes have the inputs too, and can take a share of the runs. */
-  #isShared = false;
+  /** The outputs that were to be made alone can be in groups, which the next batch forms. */
+  #mayRegroup = false;
   #hasGroups = false;
   #bytes = 0;
   #isOverQuota = false;
@@ -94,16 +81,15 @@ class Batch {
     readonly names: readonly string[],
     readonly inputs: EachInputs,
     readonly common: Common | undefined,
+    /** Undefined if no output can be in a group. */
+    readonly groups: EachGroups | undefined,
     readonly options: BatchOptions,
     readonly call: RequestContext,
-  ) {
-    if (!common || common.steps.some(({ module }) => module.grants.length > 0)) return;
-    const jobs = Math.min(options.jobs, JOBS_MAX / 2);
-    this.#joint = file.outputs.options.compute.jointRuns({ further: common.further, call, jobs });
-  }
+  ) {}
 
   get #hasRoom(): boolean {
-    return this.#bytes < BATCH_BYTES_MAX / 2 && performance.now() < this.#endMs && !this.#isOverQuota;
+    return this.#bytes < BATCH_BYTES_MAX / 2 && performance.now() < this.#endMs && !this.#isOverQuota &&
+      !this.#mayRegroup;
   }
 
   async make(entries: readonly ListedFile[]): Promise<Made> {
@@ -143,23 +129,16 @@ class Batch {
     await this.inputs.search.yieldIfDue();
     this.#open.add(index);
     const location = await this.#locate(place);
+    const path = [this.file.outputPath, ...this.names, name].join("/");
     // The output's own evaluation reports why its input cannot be read.
-    const input = location && this.#joint && !this.#isShared &&
-      await this.#readSmall(location).catch(() => undefined);
-    if (!location || !input) this.#alone.push({ index, name, location });
-    else {
-      const { steps, using } = this.common!;
-      group.push({
-        index,
-        name,
-        location,
-        input,
-        steps: withLabels(steps, { names: [location.name], using }),
-      });
-    }
+    const joined = location && await this.groups?.join(path, location).catch(() => undefined);
+    // Only an ordinary evaluation can send a chain of recipes to another node.
+    const stored = location && !this.inputs.search.isComputed(location.node) ? location : undefined;
+    if (joined && !("mayJoin" in joined)) group.push({ index, name, location: stored, joined });
+    else this.#alone.push({ index, name, location: stored, mayJoin: joined?.mayJoin });
   }
 
-  /** Undefined where an ordinary evaluation has to report a collision or an error, depend on links, or send a chain of recipes to another node. */
+  /** Undefined where an ordinary evaluation has to report a collision or an error, or depend on links. */
   async #locate(place: InputPlace | undefined): Promise<NamedLocation | undefined> {
     if (!this.common || !place) return undefined;
     const { search } = this.inputs;
@@ -167,58 +146,22 @@ class Batch {
     if (!folder) return undefined;
     const location = await folder.file(place.name).catch(() => undefined);
     const isPlain = location?.path === folderOf(search.server, folder.node) + place.name;
-    return isPlain && !search.isComputed(location.node) ? location : undefined;
-  }
-
-  async #readSmall({ node, path }: NamedLocation): Promise<Input | undefined> {
-    const { outputs } = this.file;
-    const { peers } = outputs.options;
-    const bytesMax = SMALL_INPUT_BYTES_MAX;
-    const { call } = this.inputs.search;
-    const input = (await outputs.openStored({
-      node,
-      path,
-      call,
-      start: true,
-      pins: { bytesLeft: bytesMax },
-      bytesMax,
-      peers,
-    }))!;
-    try {
-      this.#isShared = input.origin !== undefined && input.origin.holders().length > 0;
-      if (input.fetch || this.#isShared) return undefined;
-      const bytes = (await input.whole())!;
-      await input.verify();
-      return inMemory(input, bytes);
-    } finally {
-      input.close();
-    }
+    return isPlain ? location : undefined;
   }
 
   async #makeGroup(group: readonly SmallMember[]): Promise<void> {
     this.#hasGroups = true;
-    const outcomes = await this.#joint!.run(group);
+    const outcomes = await this.groups!.run(group.map(({ joined }) => joined));
     for (const [i, outcome] of outcomes.entries()) {
       if (outcome === "alone") this.#alone.push(group[i]);
-      else await this.#addResult(group[i], outcome);
+      else this.#addResult(group[i], outcome);
+      await this.inputs.search.yieldIfDue();
     }
   }
 
-  async #addResult(member: SmallMember, { about, bytes }: Result): Promise<void> {
-    const { outputs, outputPath } = this.file;
-    const { further, depends, directories, readersAbove } = this.common!;
-    const { name, location, input, steps } = member;
-    const path = [outputPath, ...this.names, name].join("/");
-    outputs.dependents.set(path, [...depends, location.path]);
-    const evaluation = new Evaluation(
-      path,
-      this.call.user.name,
-      [input, ...further],
-      steps.map(({ report }) => report),
-    );
-    outputs.unseenNotes.record(evaluation, true);
-    const { notes, stages } = evaluation;
-    const readers = evaluation.readers & await readersAbove(location.node);
+  #addResult(member: Member, { result: { about, bytes }, evaluation, directories }: GroupResult): void {
+    this.file.outputs.unseenNotes.record(evaluation, true);
+    const { path, notes, stages, readers } = evaluation;
     const isCached = !unreported.delete(about) && stages.every(({ from }) => from === "cache");
     const isAdded = this.#add(member, {
       size: about.size,
@@ -230,13 +173,14 @@ class Batch {
       readers: readers === ALL_READERS ? undefined : readers,
     });
     if (!isAdded && !isCached) unreported.add(about);
-    await this.inputs.search.yieldIfDue();
   }
 
   async #makeAlone(): Promise<void> {
     const { file, common, call, options: { withContents } } = this;
     // The command would ask for the same entries again after an empty answer.
     while (this.#alone.length > 0 && (this.#hasRoom || this.#made.length === 0)) {
+      this.#mayRegroup ||= this.#made.length > 0 && this.#alone[0].mayJoin?.() === true;
+      if (this.#mayRegroup) return;
       const member = this.#alone.shift()!;
       const path = [...this.names, ...member.name.split("/")];
       await this.inputs.search.yieldIfDue();
@@ -258,89 +202,6 @@ class Batch {
     this.#made.push([name, made]);
     return this.#open.delete(index);
   }
-}
-
-/** Undefined unless the further inputs are on this node, and short enough to be kept in memory. */
-async function commonOf(
-  file: RecipeFile,
-  { recipe, search, depends }: EachInputs,
-  request: Request,
-): Promise<Common | undefined> {
-  const { outputs } = file;
-  const { compute, peers } = outputs.options;
-  const steps = await stepsOf(compute.library, recipe.stages);
-  let hasNotes = false;
-  const locations = await file.findFurther(recipe, { ...search, onLeftOut: () => void (hasNotes = true) });
-  if (hasNotes) return undefined;
-  const further: Input[] = [];
-  let bytesLeft = SHORT_BYTES;
-  for (const { node, path } of locations) {
-    await search.yieldIfDue();
-    const input = search.isComputed(node)
-      ? await computedInput(file, node, path, request)
-      : await outputs.openStored({ node, path, call: search.call, start: true, pins: { bytesLeft }, peers });
-    if (!input) return undefined;
-    try {
-      bytesLeft -= input.size;
-      const bytes = input.fetch || bytesLeft < 0 ? undefined : await input.whole();
-      if (!bytes) return undefined;
-      await input.verify();
-      further.push({ ...inMemory(input, bytes), batch: further });
-    } finally {
-      input.close();
-    }
-  }
-  const folders = new FolderReaders();
-  const above = (nodes: readonly object[]) => folders.of(outputs.options, file.folder, nodes, search.call);
-  const ofFurther = await above(locations.map(({ node }) => node));
-  return {
-    steps,
-    further,
-    using: locations.map(({ label }) => label),
-    depends: [...depends],
-    directories: [...new Set([file.outputPath, ...request.asking.shared.eachDirectories])],
-    readersAbove: (input) => then(above([input]), (readers) => readers & ofFurther),
-  };
-}
-
-/** Undefined if it fails. Each output then reports that by itself. */
-async function computedInput(
-  { outputs }: RecipeFile,
-  node: object,
-  path: string,
-  request: Request,
-): Promise<Input | undefined> {
-  request.asking.shared.isSpread = true;
-  try {
-    await outputs.add(request, node, path);
-    return request.inputs.list.pop();
-  } catch {
-    request.call.signal.throwIfAborted();
-    return undefined;
-  }
-}
-
-function inMemory(
-  { path, hash, size, version, mtimeSec, readers, origin, stamp, notes, isUnrepeatable }: Input,
-  bytes: Uint8Array,
-): Input {
-  const read: Input["read"] = (offset, into) => readBytes(bytes, offset, into);
-  return {
-    path,
-    hash,
-    size,
-    version,
-    mtimeSec,
-    readers,
-    origin,
-    stamp,
-    notes,
-    isUnrepeatable,
-    read,
-    whole: () => bytes,
-    verify() {},
-    close() {},
-  };
 }
 
 class BatchOutput extends EachOutput {

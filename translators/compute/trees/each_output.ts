@@ -12,6 +12,11 @@ const AFTER_BATCHES = new NineError(
   "It reads outputs that are being computed: ask again afterwards",
 );
 
+/** A folder that was listed in the search for an input concerns its output only by that one input. */
+export function ofOneOutput(depends: readonly string[]): string[] {
+  return depends.filter((one) => !one.endsWith("/") || one.startsWith("/translators/"));
+}
+
 /** The output for one input of a recipe with `each`. */
 export class EachOutput extends PipelineOutput {
   constructor(readonly file: RecipeFile, readonly names: readonly string[]) {
@@ -36,8 +41,7 @@ export class EachOutput extends PipelineOutput {
     const { recipe, search, depends } = inputs;
     const { node, path, name } = await inputs.inputOf(this.names);
     request.asking.shared.eachDirectories.add(this.file.outputPath);
-    // A folder that was listed in the search concerns this output only by its one input.
-    const own = depends.splice(0).filter((one) => !one.endsWith("/") || one.startsWith("/translators/"));
+    const own = ofOneOutput(depends.splice(0));
     const { dependents, options: { outputOf } } = this.outputs;
     const further = await this.file.findFurther(recipe, search).finally(() =>
       dependents.set(this.path, [
