@@ -8,11 +8,12 @@ import { note, print } from "../base/output.ts";
 import { connectToNode } from "../base/connect.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
 import { requestGrant } from "../../services/setup/grant_socket.ts";
-import { listenersOf, startLoopbackListener } from "./listeners.ts";
+import { listenersOf, switchLoopbackListener } from "./listeners.ts";
 
 interface Options {
   readonly home?: string;
   readonly print?: boolean;
+  readonly off?: boolean;
 }
 
 const TICKET_MS = 120_000;
@@ -21,10 +22,12 @@ export function define(command: Command): void {
   command
     .option("--home <dir>", "the node's data directory")
     .option("--print", "only print the link")
+    .option("--off", "close the listener that this command has made")
     .details(`
 The link signs you in as the node's owner. It works once, within two minutes.
 For ${SETUP_MINUTES} minutes, that browser may also set up folders, backups and a mesh.
-If the node serves no HTTP, it starts to do so on 127.0.0.1, until it stops.
+If the node serves no HTTP, it starts to do so on 127.0.0.1. It keeps that
+address after a restart, until you run lux9 open --off.
 
 Examples:
   lux9 open
@@ -35,6 +38,7 @@ Examples:
 
 async function open(options: Options): Promise<void> {
   await using tree = await connectToNode(options);
+  if (options.off) return await turnOff(tree);
   const home = homeOf(options.home);
   const url = await webAddress(tree);
   // Another program may have the port now, and would get the ticket. A mount of the user's may hide this file.
@@ -66,13 +70,25 @@ async function open(options: Options): Promise<void> {
 async function webAddress(tree: Tree): Promise<string> {
   const { http = [] } = await listenersOf(tree);
   if (http.length > 0) return http.find((url) => url.startsWith("http:")) ?? http[0];
-  await startLoopbackListener(tree);
-  const { httpUntilStop } = await listenersOf(tree);
-  if (httpUntilStop === undefined) {
-    throw new NineError("ECONNREFUSED", "The node's HTTP listener did not start: see lux9 status");
+  await switchLoopbackListener(tree, true);
+  const { http: [url] = [], httpWaiting = "see lux9 status" } = await listenersOf(tree);
+  if (url === undefined) {
+    throw new NineError("ECONNREFUSED", `The node's HTTP listener is not open: ${httpWaiting}`);
   }
-  note(`The node now serves the web UI at ${httpUntilStop}, for this machine only, until it stops`);
-  return httpUntilStop;
+  note(`The node now serves the web UI at ${url}, for this machine only. To end that: lux9 open --off`);
+  return url;
+}
+
+async function turnOff(tree: Tree): Promise<void> {
+  const { httpLoopbackPort } = await listenersOf(tree);
+  if (httpLoopbackPort !== undefined) await switchLoopbackListener(tree, false);
+  print(
+    httpLoopbackPort === undefined
+      ? "lux9 open has made no listener"
+      : `Closed port ${httpLoopbackPort}. Share links and offline folders that use it no longer reach the node`,
+  );
+  const { http = [] } = await listenersOf(tree);
+  if (http.length > 0) note(`The node still serves ${http.join(", ")}, as http in lux9.yaml or --http says`);
 }
 
 function launch(browser: string, link: string): boolean {

@@ -12,7 +12,7 @@ import { secondsOf } from "../base/command_line/option_values.ts";
 import { note, print, printJson, printLines, table, visible } from "../base/output.ts";
 import { connectIfRunning, connectToNode } from "../base/connect.ts";
 import { cleanPath } from "../base/tree_paths.ts";
-import { lastingListenerStep, listenersOf } from "./listeners.ts";
+import { listenersOf } from "./listeners.ts";
 import { ofPresentUsers } from "./present_users.ts";
 import { treePath } from "../base/paths/locate.ts";
 import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
@@ -62,19 +62,15 @@ Examples:
 async function create(given: string, options: Options): Promise<void> {
   const path = await treePath(given, options, { changes: true, mustExist: true });
   await using tree = await connectToNode(options);
-  const { http = [], httpUntilStop } = await listenersOf(tree);
+  const { http = [], httpWaiting } = await listenersOf(tree);
   // Only the owner may read that file.
   const reachable = reachableSite(await tree.readText("/http.outer").then(JSON.parse).catch(() => http));
   const site = reachable ?? http.find((url) => url.startsWith("https:")) ?? http[0];
   if (site === undefined) {
-    throw new NineError("ENOENT", `The node serves no HTTP: ${lastingListenerStep(homeOf(options.home))}`);
-  }
-  if (site === httpUntilStop) {
-    note(
-      `The port of this link changes when the node restarts. For a lasting one, ${
-        lastingListenerStep(homeOf(options.home))
-      }`,
-    );
+    const step = `run lux9 open, or add http: ["127.0.0.1:8090"] to ${
+      homeOf(options.home)
+    }/lux9.yaml and run lux9 apply`;
+    throw new NineError("ENOENT", `The node serves no HTTP: ${httpWaiting ?? step}`);
   }
   const expires = options.expires === undefined ? undefined : new Date(Date.now() + options.expires * 1000);
   const documents = options.automerge &&

@@ -42,6 +42,13 @@ export class Callers {
     if (token?.kind === "session") {
       throw new HttpError(401, "EACCES", "This sign-in has ended: sign in again");
     }
+    if (token?.kind === "ticket") {
+      throw new HttpError(
+        401,
+        "EACCES",
+        'This sign-in link has expired: get a new one with "lux9 open", or from Devices',
+      );
+    }
     const reason = token && !isLive(token, Date.now())
       ? `expired at ${token.expires}`
       : token && !this.hasUser(token.user)

@@ -25,8 +25,8 @@ export function credentialOf({ headers }: Request, site: CookieSite): string {
   if (scheme && !hasProxyPassword(headers)) {
     return scheme.toLowerCase() === "basic" ? passwordOf(value) : value;
   }
-  const cookie = new RegExp(`(?:^|; *)${cookieName(site)}=(\\w+)`).exec(headers.get("cookie") ?? "");
-  if (cookie) return cookie[1];
+  const cookie = sessionCookieOf(headers, site);
+  if (cookie) return cookie;
   throw new HttpError(
     401,
     "EACCES",
@@ -74,6 +74,9 @@ export async function answerSession(
       if (request.method === "GET") return Response.json(who);
       const session = await startSession(token, callers.tokens, browser);
       setupRights.redeem(token, await callers.tokens.find(session));
+      // The new cookie replaces the browser's old one, which would else stay among the devices for a week.
+      const replaced = await callers.tokens.find(sessionCookieOf(request.headers, site) ?? "");
+      if (replaced?.kind === "session") await endSession(replaced, callers.tokens);
       return Response.json(who, { headers: cookie(site, session, COOKIE_MS) });
     }
     case "DELETE":
@@ -95,6 +98,10 @@ async function tokenInBody(request: Request): Promise<string | undefined> {
     // Clients that send the token in a header may send any body.
     return undefined;
   }
+}
+
+function sessionCookieOf(headers: Headers, site: CookieSite): string | undefined {
+  return new RegExp(`(?:^|; *)${cookieName(site)}=(\\w+)`).exec(headers.get("cookie") ?? "")?.[1];
 }
 
 /** Cookies ignore ports, so two nodes on one host need two names. A `__Host-` cookie would go to all paths of the host. */

@@ -1,7 +1,7 @@
 import { CLIENT_TIMEOUT_MS, errorResponse, type Gate, logFault, type Site } from "../../faces/http/mod.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { CertificateSource } from "./certificates/mod.ts";
-import type { HttpListen } from "../../node/config/mod.ts";
+import type { Wanted } from "./messages.ts";
 import { pause, within } from "../../lib/async/pause.ts";
 import { isLoopback } from "../../lib/io/reachable.ts";
 import { Connections, tuneListener } from "./connections.ts";
@@ -22,6 +22,8 @@ const RETRY_MS = 50;
 const ORDER_MS = 10_000;
 /** How often the source of certificates is asked while it fails, ms. It paces its own orders. */
 const ASK_MS = 1000;
+const PORT_TAKEN = "another program has taken this port. The listener opens as soon as it is free. " +
+  "For another address, run lux9 open --off and then lux9 open";
 
 /** One address that serves HTTP. It opens its socket anew for a new certificate. */
 export class Listener implements Site {
@@ -39,7 +41,7 @@ export class Listener implements Site {
   #lastError: string | undefined;
 
   private constructor(
-    readonly wanted: HttpListen,
+    readonly wanted: Wanted,
     readonly gate: Gate,
     readonly onChange: () => void,
     certificate?: Certificate,
@@ -57,7 +59,7 @@ export class Listener implements Site {
    * If the machine lacks the address, the listener waits for it. `onChange` is called when `waiting` or the port has changed.
    */
   static async open(
-    wanted: HttpListen,
+    wanted: Wanted,
     gate: Gate,
     onError: OnError,
     onChange: () => void,
@@ -157,7 +159,11 @@ export class Listener implements Site {
     const { hostname } = this.wanted;
     const isPresent = await hasAddress(hostname);
     if (this.#isClosed) return;
-    if (isPresent) return this.#listen();
+    try {
+      if (isPresent) return this.#listen();
+    } catch (thrown) {
+      if (!this.wanted.waitsForPort) throw thrown;
+    }
     const report = (reason: string | undefined) => {
       this.#waitingReason = reason;
       this.onChange();
@@ -166,8 +172,13 @@ export class Listener implements Site {
       this.#listen();
       report(undefined);
     };
-    report(missingAddressText(hostname));
-    void openWhenPresent(hostname, this.#closing.signal, open, (thrown) => report(reasonOf(thrown)));
+    report(isPresent ? PORT_TAKEN : missingAddressText(hostname));
+    void openWhenPresent(
+      hostname,
+      this.#closing.signal,
+      open,
+      (thrown) => report(this.wanted.waitsForPort ? PORT_TAKEN : reasonOf(thrown)),
+    );
   }
 
   #listen(): void {

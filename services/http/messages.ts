@@ -6,8 +6,13 @@ import type { WaitingListener } from "../../lib/io/own_address.ts";
 /** The Worker gets the settings for its requests to an ACME authority before `Start`, and whenever they may have changed. */
 export type Order = { readonly web: WebSettings } | Start | "stop";
 
+export interface Wanted extends HttpListen {
+  /** The user has not chosen its port, so the node starts even if another program has taken that. */
+  readonly waitsForPort?: boolean;
+}
+
 export interface Start {
-  readonly listens: readonly HttpListen[];
+  readonly listens: readonly Wanted[];
   readonly home: string;
   readonly socket: string;
   readonly folder: string;

@@ -11,19 +11,18 @@ import { Serial } from "../../lib/async/serial.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { hasAddress, missingAddressText, waitingText } from "../../lib/io/own_address.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import { freePort, keepPort, keptPort } from "./loopback.ts";
 import { folders } from "../folders/service.ts";
 import { volumes } from "../volumes/service.ts";
 
 const loadMarks = (): Promise<typeof import("./source_marks.ts")> =>
   import(import.meta.resolve("./source_marks.ts"));
 
-/** Any free port, so that it cannot take one that another node or a later setting needs. */
-const LOOPBACK = "127.0.0.1:0";
-const USAGE = "http loopback";
+const USAGE = "http loopback [off]";
 
 /**
  * Serves the faces where `http` in lux9.yaml and `--http` say. Their Worker is a client of the home's own socket. A change of
- * its listeners or of the users replaces the Worker. The line `http loopback` of `/ctl` adds a listener until the node stops.
+ * its listeners or of the users replaces the Worker. The line `http loopback` of `/ctl` adds a listener, which outlasts restarts.
  */
 export const http = declareService({
   name: "http",
@@ -48,12 +47,12 @@ export const http = declareService({
     let running: RunningHttp | undefined;
     let served = { texts: [] as string[], users: needs.users.running() };
     let applied: Config = config;
-    let hasLoopback = false;
+    let loopbackPort = await keptPort(home);
+    const loopback = () => loopbackPort === undefined ? [] : [`127.0.0.1:${loopbackPort}`];
     const serial = new Serial();
     const wanted = ({ http = [] }: Config) =>
-      launch && launch.onlySocket === undefined
-        ? [...withFlags(http, launch.http ?? []), ...hasLoopback ? [LOOPBACK] : []]
-        : [];
+      launch && launch.onlySocket === undefined ? withLoopback(withFlags(http, launch.http ?? [])) : [];
+    const withLoopback = (texts: readonly string[]) => [...texts, ...without(loopback(), texts)];
     const changes = (next: Config) =>
       listChanges("http", served.texts, wanted(next), ["serve", "stop serving"]);
 
@@ -67,7 +66,11 @@ export const http = declareService({
       const ports = served.texts.map((text, i) => ({ text, port: running!.listening().ports[i] }));
       const listens = wanted(config).map((text) => {
         const at = ports.findIndex((one) => one.text === text);
-        return { ...parseHttpListen(text), ...at !== -1 && { port: ports.splice(at, 1)[0].port } };
+        return {
+          ...parseHttpListen(text),
+          ...at !== -1 && { port: ports.splice(at, 1)[0].port },
+          waitsForPort: loopback().includes(text),
+        };
       });
       await running?.stop();
       running = undefined;
@@ -89,13 +92,14 @@ export const http = declareService({
       served.texts = wanted(config);
     }
 
-    async function addLoopback(): Promise<void> {
-      if (hasLoopback) return;
-      hasLoopback = true;
+    async function switchLoopback(isOn: boolean): Promise<void> {
+      const before = loopbackPort;
+      loopbackPort = isOn ? before ?? freePort() : undefined;
       try {
         await apply(applied);
+        await keepPort(home, loopbackPort);
       } catch (thrown) {
-        hasLoopback = false;
+        loopbackPort = before;
         await apply(applied);
         throw thrown;
       }
@@ -110,7 +114,8 @@ export const http = declareService({
       usage: USAGE,
       commands: {
         http(line) {
-          if (splitWords(line).join(" ") === USAGE) return serial.run(addLoopback);
+          const match = /^http loopback( off)?$/.exec(splitWords(line).join(" "));
+          if (match) return serial.run(() => switchLoopback(!match[1]));
           throw new NineError("EINVAL", `${JSON.stringify(line)}: write ${USAGE}`);
         },
       },
@@ -124,7 +129,7 @@ export const http = declareService({
       },
       status: () => ({
         ...running && { http: urls() },
-        ...running && hasLoopback && { httpUntilStop: running.listening().urls.at(-1) },
+        ...loopbackPort !== undefined && { httpLoopbackPort: loopbackPort },
         ...waiting().length > 0 && { httpWaiting: waitingText(waiting()) },
         ...running?.troubles().length && { httpTrouble: running.troubles().join("; ") },
       }),
