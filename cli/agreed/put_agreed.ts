@@ -23,9 +23,16 @@ export async function putAgreed(
   target: string,
   options: AgreedOptions,
 ): Promise<void> {
-  const { final, ifVersion, fence } = options;
+  await writeAgreed(tree, await readSource(source), target, options);
+}
+
+export async function writeAgreed(
+  tree: Tree,
+  { bytes, mode }: { bytes: Uint8Array; mode: number },
+  target: string,
+  { final, ifVersion, fence }: AgreedOptions,
+): Promise<void> {
   const path = belowAgreed(target, fence ? "--fence" : final ? "--final" : "--if-version");
-  const { bytes, mode } = await readSource(source);
   if (ifVersion !== undefined || fence) {
     await ask(tree, {
       kind: "write",

@@ -8,6 +8,8 @@ import { recordDeclared } from "../init/repeated_config.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { shellWord } from "../base/output.ts";
 import { connectHost } from "./connect_host.ts";
+import type { Declaration, Declared, Report } from "./declared.ts";
+import { deployHostPolicies } from "./fleet_policies.ts";
 import { type Host, isNodeOf } from "./fleet.ts";
 import type { FleetRecord } from "./fleet_record.ts";
 import {
@@ -19,6 +21,8 @@ import {
   type InitReport,
   install,
   probe,
+  publishersOn,
+  trustPublisher,
   versionLines,
   waitingLines,
 } from "./remote.ts";
@@ -31,6 +35,9 @@ export interface Deployment {
   readonly dryRun?: boolean;
   /** Absent for a host on the command line, whose options are always the user's latest decision. */
   readonly fleet?: FleetRecord;
+  readonly declared: Declared;
+  /** The fleet file has translators, so the hosts have to trust this node. */
+  readonly hasTranslators: boolean;
   archiveFor(arch: Architecture): Promise<string>;
   /** Called when a step begins. The outcome comes only at the end, which can be minutes later. */
   onStep(host: Host, step: string): void;
@@ -40,12 +47,9 @@ export interface Deployment {
   readonly reached: Map<string, readonly string[]>;
 }
 
-export interface Outcome {
+export interface Outcome extends Report {
   readonly host: string;
   readonly name: string;
-  /** The steps that were taken, or in a dry run would be. */
-  readonly steps: string[];
-  readonly notes: string[];
   error?: string;
 }
 
@@ -73,10 +77,12 @@ export async function deployHost(host: Host, deployment: Deployment): Promise<Ou
 
 async function takeSteps(
   host: Host,
-  { tree, dryRun, fleet, archiveFor, onStep, starts, reached }: Deployment,
-  { steps, notes }: Outcome,
+  deployment: Deployment,
+  outcome: Outcome,
   onStarted: () => void,
 ): Promise<void> {
+  const { tree, dryRun, fleet, hasTranslators, archiveFor, onStep, starts, reached } = deployment;
+  const { steps, notes } = outcome;
   const status = await meshStatusOf(tree);
   const member = status.members.find((one) => isNodeOf(host, one));
   const removed = member ? undefined : status.removed?.findLast((one) => isNodeOf(host, one));
@@ -96,6 +102,13 @@ async function takeSteps(
   await using ssh = await SshSession.open(host.host);
   const { arch, isInstalled, outdatedVersion, isHomeLockedElsewhere, isHomeOnNetwork } = await probe(ssh);
   if (isHomeLockedElsewhere) throw new Error(SHARED_HOME);
+  const settlePolicies = (key?: string) =>
+    deployHostPolicies(ssh, key, host.policies, deployment.declared, outcome);
+  const takesTranslators = hasTranslators && member?.way !== "self" &&
+    !["relay", "vault"].includes(role ?? member?.role ?? "");
+  const settleTrust = async (key?: string) => {
+    if (takesTranslators) await deployment.declared.settle(await trustOf(ssh, key, status.node), outcome);
+  };
   if (!isInstalled || outdatedVersion) {
     if (!dryRun) {
       await checkMayExecute(ssh);
@@ -119,6 +132,8 @@ async function takeSteps(
       if (host.yaml) steps.push("Apply the configuration");
       if (!member || !isInstalled) steps.push(`Join the mesh as ${name}`);
       steps.push("Start the node");
+      await settlePolicies();
+      await settleTrust();
       return;
     }
   }
@@ -136,6 +151,8 @@ async function takeSteps(
   if (dryRun) {
     notes.push(...report.notes);
     steps.push(...member ? [] : [`Join the mesh as ${name}`], ...report.pending);
+    await settlePolicies(member?.key);
+    await settleTrust(member?.key);
     return;
   }
   if (member) await fleet?.save(host);
@@ -160,6 +177,7 @@ async function takeSteps(
   if (host.yaml) await recordDeclared(homeFilesOn(ssh), host.yaml);
   steps.push(...report.steps);
   notes.push(...report.notes);
+  await settlePolicies(report.key);
   if (report.startsAt === "login") throw new Error("The node would stop at logout");
   if (report.startsAt === undefined) {
     notes.push("The user has no systemd, so nothing starts the node at boot");
@@ -171,11 +189,25 @@ async function takeSteps(
     const othersStarted = () => Promise.all(starts);
     reached.set(name, await connectHost({ tree, ssh, tunnel, name, othersStarted }));
   }
+  // The host fetches the translators now, so it needs its path to this node.
+  await settleTrust(report.key);
   notes.push(...await versionLines(ssh));
   if (host.yaml) notes.push(...await waitingLines(ssh), ...await errorLines(ssh));
   if (steps.length > 0) {
     notes.push(`To run lux9 there: ssh ${shellWord(host.host)} ${await commandOn(ssh)} status`);
   }
+}
+
+async function trustOf(ssh: SshSession, key: string | undefined, publisher: string): Promise<Declaration> {
+  return {
+    id: `${key} trusts ${publisher}`,
+    wanted: "true",
+    actual: String((await publishersOn(ssh)).includes(publisher)),
+    step: `Take the translators of ${publisher}`,
+    overruled:
+      `It no longer takes the translators of ${publisher}. To undo that, run lux9 translator trust ${publisher} there`,
+    apply: () => trustPublisher(ssh, publisher),
+  };
 }
 
 /** Throws unless the host is the member of that name, or may join under it. */

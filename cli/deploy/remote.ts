@@ -1,5 +1,7 @@
 /** The steps on a host, each a script in its ssh session. They need sh, head, tar and gzip there. */
+import { parse } from "yaml";
 import { z } from "zod";
+import { quoteForSh } from "../../lib/text/shell_word.ts";
 import { pollUntil, retry } from "../../lib/async/poll.ts";
 import { isTooOld } from "../../lib/previous_release.ts";
 import { compareVersions, VERSION_TEXT } from "../../node/releases/manifest/mod.ts";
@@ -31,6 +33,7 @@ const MESH_VIEW = z.object({
   addresses: z.array(z.string().regex(/^tcp![\w.:%-]{1,280}!\d{1,5}$/)).max(256),
   members: z.array(z.object({ name: z.string(), way: z.string(), address: z.string().optional() })),
 });
+const PUBLISHERS = z.object({ translatorsFrom: z.array(z.string()).default([]) });
 const STATUS = z.looseObject({ version: z.string() });
 const SERVERS = z.array(
   z.object({ name: z.string(), state: z.string(), restarts: z.number(), trouble: z.string().optional() }),
@@ -173,6 +176,23 @@ export function homeFilesOn(host: SshSession): HomeFiles {
       await host.run(commands, new Blob([text]));
     },
   };
+}
+
+/** The name has been checked, and needs no quotes. */
+export async function putPolicy(
+  host: SshSession,
+  { name, text }: { name: string; text: string },
+): Promise<void> {
+  await host.run([`${PROGRAM}/lux9 put - /policies/${name}`], new Blob([text]));
+}
+
+/** The nodes whose translators the host takes. */
+export async function publishersOn(host: SshSession): Promise<string[]> {
+  return PUBLISHERS.parse(parse(await homeFilesOn(host).read("lux9.yaml")) ?? {}).translatorsFrom;
+}
+
+export async function trustPublisher(host: SshSession, node: string): Promise<void> {
+  await host.run([`${PROGRAM}/lux9 translator trust ${quoteForSh(node)} </dev/null`]);
 }
 
 /** Where the host's node listens, and how it reaches the other members. */

@@ -33,8 +33,10 @@ export interface DraftOptions {
   readonly agreed?: boolean;
 }
 
+export type TextDraft = Draft & { readonly text: string };
+
 /** Files of this machine as drafts. */
-export function draftsOf(files: readonly string[], options: DraftOptions): Draft[] {
+export function draftsOf(files: readonly string[], options: DraftOptions): TextDraft[] {
   if (options.as !== undefined && files.length !== 1) throw new Exit("usage", "--as needs exactly one draft");
   return files.map((file) => ({
     name: basename(options.as ?? file),

@@ -153,7 +153,7 @@ interopTest("a fleet", missing, (t) =>
     await t.step("the playbook changes nothing the second time", async () => {
       Deno.writeTextFileSync(
         `${folder}/play.yaml`,
-        /```yaml\n(.*?)```/s.exec(page("how-to/deployment.md"))![1],
+        /```yaml\n(- hosts.*?)```/s.exec(page("how-to/deployment.md"))![1],
       );
       await shows(
         "tar -cf lux9.tar -C ann/.local/lib lux9; cp copy.yaml node.yaml; lux9 invite > invitation",

@@ -3,11 +3,11 @@ import { print, visible } from "../../base/output.ts";
 
 /** One line for each, beginning with its node or its translator. Returns false if one has failed. */
 export function printDeliveries(deliveries: readonly Delivery[], by: "node" | "name"): boolean {
-  for (const one of deliveries) print(visible(`  ${one[by] || one.publisher}: ${textOf(one)}`));
+  for (const one of deliveries) print(visible(`  ${one[by] || one.publisher}: ${deliveryText(one)}`));
   return deliveries.every(({ state }) => state !== "failed");
 }
 
-function textOf({ state, reason, publisher, node, name }: Delivery): string {
+export function deliveryText({ state, reason, publisher, node, name }: Delivery): string {
   return {
     installed: "installed",
     unapproved:

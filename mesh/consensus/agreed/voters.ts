@@ -8,7 +8,7 @@ export interface VotersStatus {
   readonly era: number;
   /** Of the last checkpoint. */
   readonly height: number;
-  readonly voters: readonly { readonly name: string; readonly isReached: boolean }[];
+  readonly voters: readonly { readonly name: string; readonly key: string; readonly isReached: boolean }[];
   readonly quorum: number;
   /** How many voters may be away, and how many may lie or have forgotten. */
   readonly tolerates: { readonly away: number; readonly lying: number };
@@ -24,6 +24,7 @@ export function votersStatus({ replica }: Agreement, kept: StoredMembership): Vo
   const { era, height, ledger } = replica.final;
   const voters = ledger.voters.map(({ member }) => ({
     name: kept.membership.members.get(member)?.name ?? ledger.nameOf(member),
+    key: member,
     isReached: replica.reaches(member),
   }));
   const quorum = quorumOf(voters.length);
