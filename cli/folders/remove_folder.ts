@@ -1,12 +1,11 @@
 import { Option } from "commander";
 import type { Tree } from "../../9p/mod.ts";
-import { ignoreErrno } from "../../os/mod.ts";
 import type { Command } from "../base/command_line/command.ts";
 import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
-import { print, shellWord, visible, warn } from "../base/output.ts";
+import { shellWord, visible, warn } from "../base/output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
-import { progress } from "../base/terminal/mod.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 import {
   folderOf,
   type FolderRow,
@@ -14,7 +13,7 @@ import {
   isGone,
   orderFolder,
 } from "../../services/jobs/folders/folder_files.ts";
-import { vaultsOf } from "../../services/jobs/vaults/client.ts";
+import { removalWords, removeFolder } from "../../services/jobs/folders/remove_folder.ts";
 import { lostFolderText } from "../../services/folders/texts/lost_folder_text.ts";
 import { addFlags } from "../../services/folders/sync/add_flags.ts";
 
@@ -48,23 +47,10 @@ async function remove(given: string, { force, forget, ...options }: Options): Pr
   await using tree = await connectToNode(options);
   const folder = await folderOf(tree, given);
   const row = (await foldersOf(tree)).find((one) => one.folder === folder);
-  const how = [...force ? ["force"] : [], ...forget ? ["forget"] : []];
-  if (options.dryRun) return await preview(tree, folder, row, how);
+  if (options.dryRun) return await preview(tree, folder, row, removalWords({ force, forget }));
   // Without a row, the command works only for a thin folder that has left lux9.yaml.
-  const isThin = row === undefined || row.thin;
-  if (isThin && how.length === 0) progress.tell("Copying the large files into the volume");
-  await orderFolder(tree, ["rm", folder, ...how]);
-  let outcome = "It and the volume keep their files";
-  if (isThin && force) {
-    outcome =
-      "The volume has no copy of its files above 1 MiB, and loses those that you change or delete there";
-  }
-  if (isThin && forget) {
-    outcome = "The volume has given up its files above 1 MiB, except for those that a peer or vault has";
-  }
-  print(visible(`${folder} is not synced any more. ${outcome}`));
-  const { vaults = [] } = await ignoreErrno(["ENOENT"], vaultsOf(tree)) ?? {};
-  const lost = vaults.flatMap(({ lostFolders = [] }) => lostFolders).find((one) => one.folder === folder);
+  const isThin = row === undefined || row.thin === true;
+  const lost = await removeFolder(TERMINAL, tree, folder, { isThin, force, forget });
   if (lost) warn(visible(`${lostFolderText(lost)}. Until you do either, lux9 status --check fails`));
   else if (row?.backup) {
     warn(

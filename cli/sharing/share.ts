@@ -24,7 +24,7 @@ import { note, print, shellWord, visible, warn } from "../base/output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { keepLocal } from "../../services/jobs/sharing/keep_local.ts";
 import { localOption } from "../volumes/local_globs.ts";
-import { volumeNameOf } from "../../services/jobs/folders/default_place.ts";
+import { newVolumeNameOf } from "../../services/jobs/folders/volume_name.ts";
 import { findShare } from "../../lib/text/mesh_names.ts";
 import { checkSpace } from "../../services/jobs/folders/check_space.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
@@ -150,7 +150,7 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
   await checkTerms(tree, options);
   const begun = readPlacements(home).find((one) => one.folder === folder);
   if (!begun || !isCommitted(begun)) {
-    const name = as ?? begun?.name ?? volumeNameOf(folder);
+    const name = as ?? begun?.name ?? newVolumeNameOf(folder);
     await checkName(tree, name, folder);
     await checkCopy(tree, name, folder, options);
   }
@@ -162,7 +162,7 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
     as,
     local,
     terms,
-    usualName: volumeNameOf(folder),
+    usualName: newVolumeNameOf(folder),
   });
   // Mounting a folder again does not change who has the volume.
   const due = await isShared(tree, placement.name) ? terms : withNamed(placement.terms, terms);
@@ -205,7 +205,7 @@ async function importFolder(tree: Tree, folder: string, options: Options): Promi
   const { as, local } = options;
   await checkTerms(tree, options);
   const path = resolve(folder);
-  const name = as ?? volumeNameOf(path);
+  const name = as ?? newVolumeNameOf(path);
   if ((await volumesOf(tree)).some((one) => one.name === name)) {
     throw new Exit("failed", `This node already has a volume ${name}: choose another name with --as`);
   }

@@ -1,9 +1,10 @@
 import type { Command } from "../base/command_line/command.ts";
 import { Exit } from "../base/exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, visible, warn } from "../base/output.ts";
+import { print, printJson, visible } from "../base/output.ts";
 import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
 import { announceVaultLosses, askVaults, vaultArgument } from "../../services/jobs/vaults/client.ts";
+import { removeVault } from "../../services/jobs/vaults/remove_vault.ts";
 import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { TERMINAL } from "../base/terminal_front_end.ts";
 
@@ -67,22 +68,10 @@ async function remove(
       `--drop deletes the copy of ${volume} in ${name} permanently, which may be the last one: pass --yes`,
     );
   }
-  const { warnings = [] } = await withNode(options, async (tree) => {
+  const outcome = await withNode(options, async (tree) => {
     await announceVaultLosses(TERMINAL, tree, change);
-    return await askVaults<{ warnings?: string[] }>(TERMINAL, tree, {
-      do: "rm",
-      volume,
-      vault: vaultArgument(name),
-      drops: drop,
-    });
+    return await removeVault(TERMINAL, tree, { volume, vault: name, drops: drop });
   });
-  for (const text of warnings) warn(visible(text));
   if (json) return printJson({ volume, vault: name, isDropped: drop });
-  print(
-    visible(
-      drop
-        ? `Deleted ${volume} from ${name}`
-        : `This node no longer stores ${volume} in ${name}. The copy there stays`,
-    ),
-  );
+  print(outcome);
 }

@@ -1,14 +1,12 @@
 import type { Command } from "../base/command_line/command.ts";
 import { collect } from "../base/command_line/arguments.ts";
-import { gapText } from "../../lib/stages/mod.ts";
-import { vaultGap } from "../../services/vaults/vault_verdict.ts";
+import { reportRestored, warnOfGaps } from "../../services/jobs/vaults/check_vault.ts";
 import { Exit } from "../base/exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, shellWord, visible, warn } from "../base/output.ts";
+import { printJson, shellWord } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
 import { momentText } from "../base/text/field_text.ts";
-import { bytesText } from "../../lib/text/bytes_text.ts";
 import { askVaults, loadFormat, vaultsOf } from "../../services/jobs/vaults/client.ts";
 import { boundIn, KEY_HELP, readPaperKey } from "./client.ts";
 import type { RestoreRow } from "../../services/vaults/mod.ts";
@@ -195,13 +193,7 @@ async function check(
         }),
       );
     }
-    // A state that can be restored need not be the present one.
-    for (const row of (await vaultsOf(tree)).vaults) {
-      if (!rows.some(({ volume, vault }) => volume === row.volume && vault === row.vault)) continue;
-      for (const gap of [...row.gaps ?? [], vaultGap(row)]) {
-        if (gap) warn(visible(`${row.volume} in ${row.vault}: ${gapText(gap)}`));
-      }
-    }
+    await warnOfGaps(TERMINAL, tree, rows);
     return rows;
   });
   report(
@@ -218,19 +210,5 @@ function report(
   verdict: (row: RestoreRow) => string,
 ): void {
   if (json) printJson(rows);
-  for (const row of json ? [] : rows) {
-    const { volume, vault, time, files = 0, bytes = 0, fileBytes = bytes, problems, incidents = [] } = row;
-    const about = `${volume} in ${vault}`;
-    const text = time &&
-      `${about}: the state of ${momentText(time)}, ${counted(files, "file")}, ${bytesText(fileBytes)}, ${
-        verdict(row)
-      }`;
-    for (const line of text?.split("\n") ?? []) print(visible(line));
-    for (const line of [...incidents, ...problems]) warn(visible(`${about}: ${line}`));
-    for (const path of row.lackingFiles ?? []) warn(visible(`${about} lacks ${path}`));
-    if (row.lackingFiles?.length) {
-      warn("lux9 vault restore with --path FILE and --to FOLDER writes any intact parts of such a file");
-    }
-  }
-  if (rows.some(({ problems }) => problems.length > 0)) throw new Exit("failed", "");
+  reportRestored(TERMINAL, rows, { verdict: json ? undefined : verdict, timeText: momentText });
 }

@@ -21,6 +21,8 @@ const Source = shaped(
   "Write a folder's whole path, beginning with / or ~/, or a volume's name",
 );
 
+const Backup = shaped(`${NAME} in [^-].*`, "Write VOLUME in VAULT, as the overview names it");
+
 export const SetupForm = z.discriminatedUnion("kind", [
   z.strictObject({
     kind: z.literal("folder"),
@@ -73,5 +75,13 @@ export const SetupForm = z.discriminatedUnion("kind", [
     receiveOnly: flag,
     thin: flag,
   }).openapi("AcceptForm"),
+  z.strictObject({ kind: z.literal("remove-folder"), folder: MachinePath }).openapi("RemoveFolderForm"),
+  z.strictObject({ kind: z.literal("remove-backup"), backup: Backup }).openapi("RemoveBackupForm"),
+  z.strictObject({
+    kind: z.literal("check-backup"),
+    backup: Backup,
+    paperKey: line.optional(),
+    repair: flag.describe("First store again what the vault has lost"),
+  }).openapi("CheckBackupForm"),
 ]);
 export type SetupForm = z.infer<typeof SetupForm>;

@@ -2,7 +2,7 @@
 import type { SetupForm } from "../../faces/setup/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
-import { volumeNameOf } from "../jobs/folders/default_place.ts";
+import { newVolumeNameOf } from "../jobs/folders/volume_name.ts";
 
 export type Form<Kind> = Extract<SetupForm, { kind: Kind }>;
 
@@ -15,7 +15,7 @@ export function commandOf(form: SetupForm | undefined, home?: string): string {
 function commandsOf(form: SetupForm): string[][] {
   switch (form.kind) {
     case "folder": {
-      const name = newVolumeName(form);
+      const name = form.as ?? newVolumeNameOf(form.folder);
       return [
         ["volume", "create", name],
         [
@@ -58,12 +58,20 @@ function commandsOf(form: SetupForm): string[][] {
       const { volume, folder, receiveOnly, as, thin } = form;
       return [["subscribe", volume, ...flags({ sync: folder, "receive-only": receiveOnly, as, thin })]];
     }
+    case "remove-folder":
+      return [["folder", "rm", form.folder]];
+    case "remove-backup":
+      return [["vault", "rm", ...backupWords(form)]];
+    case "check-backup": {
+      const [volume, vault] = backupWords(form);
+      return [...form.repair ? [["vault", "sync", volume, "--heal"]] : [], ["vault", "check", volume, vault]];
+    }
   }
 }
 
-/** For the sheet with the paper key, which is read on another machine. */
+/** For the sheet with the paper key, which is read on another machine. It needs no node there, and gives ordinary files. */
 export function restoreCommand(form: Form<"backup">): string {
-  return lineOf(["vault", "restore", ...vaultWords(form)]);
+  return lineOf(["vault", "restore", ...vaultWords(form), "--to", "~/restored"]);
 }
 
 export function titleOf(form: SetupForm): string {
@@ -80,15 +88,22 @@ export function titleOf(form: SetupForm): string {
       return `Share ${form.source}`;
     case "accept":
       return `Sync ${form.volume} with ${form.folder}`;
+    case "remove-folder":
+      return `Remove ${form.folder}`;
+    case "remove-backup":
+      return `Remove the backup of ${form.backup}`;
+    case "check-backup":
+      return `Check the backup of ${form.backup}`;
   }
+}
+
+/** The volume, whose name has no blank, and the vault. */
+function backupWords({ backup }: { backup: string }): string[] {
+  return /^(\S+) in (.*)$/.exec(backup)!.slice(1);
 }
 
 export function isPath(text: string): boolean {
   return /^[~/]/.test(text);
-}
-
-export function newVolumeName({ as, folder }: Form<"folder">): string {
-  return as ?? (volumeNameOf(folder) || "folder");
 }
 
 /** The value of `--home`, unless a command finds this home without it. */

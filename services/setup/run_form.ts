@@ -1,5 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
-import { volumeOf } from "../../faces/client/control/mod.ts";
+import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import type { SetupForm } from "../../faces/setup/mod.ts";
 import { visible } from "../../lib/text/escape.ts";
 import { httpFolder, isInMesh } from "../../node/home/mod.ts";
@@ -16,7 +16,10 @@ import { subscribeOn } from "../jobs/sharing/subscribe.ts";
 import { backUp } from "../jobs/vaults/back_up.ts";
 import { bucketSettings } from "../jobs/vaults/bucket_settings.ts";
 import { loadFormat } from "../jobs/vaults/client.ts";
-import { type Form, homeOption, isPath, newVolumeName, restoreCommand } from "./form_text.ts";
+import { type Form, homeOption, isPath, restoreCommand } from "./form_text.ts";
+import { checkBackup, removeBackup, removeFolderBy } from "./upkeep_forms.ts";
+import { freeVolumeName } from "../jobs/folders/default_place.ts";
+import { newVolumeNameOf } from "../jobs/folders/volume_name.ts";
 import type { WebFrontEnd } from "./web_front_end.ts";
 import { meshStatusOf } from "../jobs/mesh/order_mesh.ts";
 import { isClosedOnDisk } from "../folders/sync/disk/closed_folder.ts";
@@ -37,6 +40,12 @@ export function runForm(ui: WebFrontEnd, tree: Tree, form: SetupForm): Promise<v
       return share(ui, tree, form);
     case "accept":
       return accept(ui, tree, form);
+    case "remove-folder":
+      return removeFolderBy(ui, tree, form);
+    case "remove-backup":
+      return removeBackup(ui, tree, form);
+    case "check-backup":
+      return checkBackup(ui, tree, form);
   }
 }
 
@@ -44,8 +53,14 @@ async function addFolder(ui: WebFrontEnd, tree: Tree, form: Form<"folder">): Pro
   const folder = withUserFolder(form.folder);
   const isSynced = (await foldersOf(tree)).some((one) => one.folder === realFolder(folder));
   // A form does not complete paths as a shell does, and a mistyped folder would be "in sync".
-  if (!isSynced && !exists(folder)) confirm(ui, `There is no folder ${folder}. Create it?`);
-  await setUpInNewVolume(ui, tree, folder, newVolumeName(form), form);
+  if (!isSynced && !exists(folder)) ui.confirm(`There is no folder ${folder}. Create it?`);
+  await setUpInNewVolume(
+    ui,
+    tree,
+    folder,
+    form.as ?? await freeVolumeName(tree, newVolumeNameOf(folder)),
+    form,
+  );
 }
 
 async function backup(ui: WebFrontEnd, tree: Tree, form: Form<"backup">): Promise<void> {
@@ -53,6 +68,7 @@ async function backup(ui: WebFrontEnd, tree: Tree, form: Form<"backup">): Promis
   if (!id !== !secret) throw new Exit("usage", "Enter both the access key ID and the secret access key");
   // The job would otherwise look for a folder of that name in the node's working directory.
   if (!isPath(source)) await volumeOf(tree, source);
+  await checkFolderOptions(tree, form);
   await backUp(ui, tree, {
     what: withUserFolder(source),
     name: withUserFolder(vault),
@@ -68,6 +84,29 @@ async function backup(ui: WebFrontEnd, tree: Tree, form: Form<"backup">): Promis
       );
     },
   }, form);
+}
+
+/** The job refuses these too, but its advice names options that only the command has. */
+async function checkFolderOptions(
+  tree: Tree,
+  { source, exclude, excludeCaches, thin }: Form<"backup">,
+): Promise<void> {
+  const leavesOut = exclude?.length || excludeCaches;
+  if (!isPath(source) && (leavesOut || thin)) {
+    throw new Exit(
+      "usage",
+      `"Leave out" and "Thin folder" are for a folder, and ${source} is a volume: write the folder's path`,
+    );
+  }
+  const folder = isPath(source) && realFolder(withUserFolder(source));
+  if (leavesOut && (await foldersOf(tree)).some((one) => one.folder === folder && !one.backup)) {
+    throw new Exit(
+      "usage",
+      visible(
+        `${folder} is a synced folder: put the patterns into a file .lux9ignore at its top, and clear "Leave out" here`,
+      ),
+    );
+  }
 }
 
 async function create(ui: WebFrontEnd, tree: Tree, { mesh, name }: Form<"create">): Promise<void> {
@@ -100,7 +139,10 @@ async function share(ui: WebFrontEnd, tree: Tree, form: Form<"share">): Promise<
   };
   if (isPath(source)) return await shareSynced(ui, tree, withUserFolder(source), options);
   if (form.as || form.thin) {
-    throw new Exit("usage", `--as and --thin are for a folder, and ${source} is a volume`);
+    throw new Exit(
+      "usage",
+      `"Name of the volume" and "Thin folder" are for a folder, and ${source} is a volume`,
+    );
   }
   await shareVolume(ui, tree, (await volumeOf(tree, source)).name, options);
 }
@@ -114,29 +156,33 @@ async function confirmWiderTerms(ui: WebFrontEnd, tree: Tree, form: Form<"share"
     synced ? here?.at.includes(synced.path) : here?.name === source
   );
   if (before?.with === undefined || form.with?.join() !== "all") return;
-  confirm(ui, `${source} is already shared with ${termsText(before)}. Share it with all nodes instead?`);
+  ui.confirm(`${source} is already shared with ${termsText(before)}. Share it with all nodes instead?`);
 }
 
 async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promise<void> {
   const folder = realFolder(withUserFolder(form.folder));
+  const as = form.as ?? await nameForAccepted(tree, form.volume, folder);
   // In a picker it is easy to choose the parent of the folder that was meant.
   if (ignoreErrnoSync(["ENOENT"], () => listDirectory(folder))?.length) {
-    const effect = form.receiveOnly
-      ? `The files of ${form.volume} will be put among them`
-      : `They will be merged with ${form.volume}, and sent to the other nodes if this node may change it`;
-    confirm(ui, `${folder} already has files. ${effect}. Continue?`);
+    const isReadOnly = (await meshStatusOf(tree)).volumes.find(({ name }) =>
+      name === form.volume
+    )?.access === "read";
+    const effect = form.receiveOnly || isReadOnly
+      ? `The files of ${form.volume} will be put among them. Where a name is taken, your file is renamed, and stays on this machine`
+      : `They will be merged with ${form.volume}, and sent to the other nodes`;
+    ui.confirm(`${folder} already has files. ${effect}. Continue?`);
   }
   // The volume's mode is the same on all nodes, so this one cannot close it as it does a new volume.
   if (isClosedOnDisk(folder) && await hasOtherUsers(tree, ui.run.home)) {
-    confirm(
-      ui,
+    ui.confirm(
       `${folder} is closed to other users on disk, but this node's other users may be able to read its files ` +
-        `at /vol/${form.as ?? form.volume}, unless a policy rule keeps them out. Continue?`,
+        `at /vol/${as ?? form.volume}, unless a policy rule keeps them out. Continue?`,
     );
   }
   try {
     await subscribeOn(ui, tree, form.volume, {
       ...form,
+      as,
       sync: withUserFolder(form.folder),
       home: homeOption(ui.run.home),
     });
@@ -149,13 +195,25 @@ async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promis
   }
 }
 
+/** Undefined unless this node has a volume of its own under the shared one's name. */
+async function nameForAccepted(tree: Tree, volume: string, folder: string): Promise<string | undefined> {
+  const shared = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume);
+  if (shared === undefined || shared.here) return undefined;
+  const synced = (await foldersOf(tree)).find((one) => one.folder === folder);
+  const own = (await volumesOf(tree)).find(({ name }) => name === volume);
+  if (own === undefined || own.volume === shared.volume) return undefined;
+  if (synced === undefined) return await freeVolumeName(tree, volume);
+  throw new Exit(
+    "failed",
+    visible(
+      `${folder} is synced with ${synced.path} already. Use "Remove a folder" first, which keeps its files, and then accept it again`,
+    ),
+  );
+}
+
 /** Whether a token or a listener admits anybody but the owner. The status also has the listeners from the command line. */
 async function hasOtherUsers(tree: Tree, home: string): Promise<boolean> {
   if (new Devices(httpFolder(home)).list().some(({ user }) => user !== undefined)) return true;
   const { listen }: { listen: string[] } = JSON.parse(await tree.readText("/status.json"));
   return listen.some((text) => /,users=(none|trust)\b/.test(text));
-}
-
-function confirm(ui: WebFrontEnd, question: string): void {
-  if (!ui.saysYes(visible(question))) throw new Exit("interrupted", "Nothing was changed");
 }

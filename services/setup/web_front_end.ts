@@ -1,3 +1,4 @@
+import { visible } from "../../lib/text/escape.ts";
 import { Exit } from "../../os/mod.ts";
 import type { FrontEnd } from "../jobs/front_end.ts";
 import { commandOf } from "./form_text.ts";
@@ -41,6 +42,13 @@ export class WebFrontEnd implements FrontEnd {
     const answer = this.run.answers.get(question);
     if (answer === undefined) throw new Unanswered({ question });
     return answer;
+  }
+
+  /** Ends the job unless the user agrees. The question's last line is the one that they answer. */
+  confirm(question: string): void {
+    if (!this.saysYes(question.split("\n").map(visible).join("\n"))) {
+      throw new Exit("interrupted", "Nothing was changed");
+    }
   }
 
   /** Returns the key that the user has saved. Until there is one, it ends the run and offers `text`, so a closed tab loses no key. */

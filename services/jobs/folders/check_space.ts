@@ -46,7 +46,7 @@ export async function checkSpace(
       `A thin folder keeps no second copy of large files, and needs only up to ${
         bytesText(ifThin.bytes)
       } there. ` +
-      `Once that much is free: ${thinCommand ?? ui.commandWith("--thin")}`;
+      `Once that much is free: ${thinCommand ?? howToMakeThin(ui)}`;
     reportShortage(ui, shortage, isLess ? [less, ...ways] : ways);
     return plan.thin;
   }
@@ -58,6 +58,10 @@ export async function checkSpace(
     ui.progress.begin("syncing");
     if (isAccepted) return true;
     reportShortage(ui, shortage, ways);
-  } else reportShortage(ui, shortage, [offer, `To use one: ${thinCommand ?? ui.commandWith("--thin")}`]);
+  } else reportShortage(ui, shortage, [offer, `To use one: ${thinCommand ?? howToMakeThin(ui)}`]);
   return plan.thin;
+}
+
+function howToMakeThin(ui: FrontEnd): string {
+  return ui.hasForms ? 'choose "Thin folder" under "More options"' : ui.commandWith("--thin");
 }

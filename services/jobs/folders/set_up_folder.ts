@@ -1,14 +1,22 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { exists, Exit, ignoreErrno, isWithin, resolvePath } from "../../../os/mod.ts";
-import { addFolder, folderOf, type FolderRow, foldersOf, isGone, removeNewVolume } from "./folder_files.ts";
+import {
+  addFolder,
+  folderOf,
+  type FolderRow,
+  foldersOf,
+  isGone,
+  orderFolder,
+  removeNewVolume,
+} from "./folder_files.ts";
 import { syncFolder } from "./sync_folder.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { checkFolder } from "./folder_space.ts";
 import { basename } from "node:path";
 import type { MeshStatus } from "../../mesh/mod.ts";
-import { backupNameOf, freePath, meshSyncWords } from "./default_place.ts";
+import { backupNameOf, freePath, freeVolumeName, meshSyncWords } from "./default_place.ts";
 import { typedPath } from "./typed_path.ts";
 import { wantsSharing } from "./wants_sharing.ts";
 import { addFlags } from "../../folders/sync/add_flags.ts";
@@ -52,8 +60,7 @@ export async function setUpFolder(
         return { words: await meshSyncWords(tree, folder, typedPath(given)), direction };
       }
       if (isPlaceShared) {
-        const taken = [...await volumesOf(tree), ...mesh.volumes].map(({ name }) => name);
-        await syncNewVolume(ui, tree, folder, freePath(backupNameOf(folder), taken), {
+        await syncNewVolume(ui, tree, folder, await freeVolumeName(tree, backupNameOf(folder)), {
           sendOnly,
           thin,
           typed: given,
@@ -124,7 +131,12 @@ async function syncNewVolume(
   try {
     await syncFolder(ui, tree, { ...wanted, thin });
   } catch (thrown) {
-    if (!(await foldersOf(tree)).some(({ path }) => path === wanted.path)) await removeNewVolume(tree, name);
+    const row = (await foldersOf(tree)).find(({ path }) => path === wanted.path);
+    // A folder that has not synced anything would stay behind as a problem, and keep its name from the corrected one.
+    const hasNotBegun = row?.files === 0 && row.state !== "syncing" && row.state !== "incomplete";
+    if (hasNotBegun) await orderFolder(tree, ["rm", row.folder]);
+    if (!row || hasNotBegun) await removeNewVolume(tree, name);
+    if (hasNotBegun) ui.note(visible(`${folder} was not added`));
     throw thrown;
   }
 }

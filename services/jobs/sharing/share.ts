@@ -11,7 +11,8 @@ import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import type { MeshStatus } from "../../mesh/mod.ts";
 import { announceLosses } from "../announce_losses.ts";
-import { volumeNameOf } from "../folders/default_place.ts";
+import { freeVolumeName } from "../folders/default_place.ts";
+import { newVolumeNameOf } from "../folders/volume_name.ts";
 import { findMember } from "../../../lib/text/mesh_names.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -43,19 +44,23 @@ export async function shareSynced(
 ): Promise<void> {
   const folder = realFolder(typed);
   await checkTerms(tree, options);
-  const synced = (await foldersOf(tree)).find((one) => one.folder === folder);
+  const folders = await foldersOf(tree);
+  const synced = folders.find((one) => one.folder === folder);
   const volumes = await volumesOf(tree);
   const own = volumes.find(({ at }) => synced && at.includes(synced.path));
   if (synced && !own) {
-    const advice = `share that volume, or run lux9 folder rm ${
-      shellWord(folder)
-    } and then this command again. The history so far stays at ${synced.path}`;
+    const steps = ui.hasForms
+      ? 'use "Remove a folder" and then this form again'
+      : `run lux9 folder rm ${shellWord(folder)} and then this command again`;
+    const advice = `share that volume, or ${steps}. The history so far stays at ${synced.path}`;
     throw new Exit(
       "failed",
       visible(`${folder} is synced with ${synced.path}, a part of a volume: ${advice}`),
     );
   }
-  const name = own?.name ?? options.as ?? volumeNameOf(folder);
+  const usual = newVolumeNameOf(folder);
+  const isOfNamesake = folders.some((one) => one.path === `/vol/${usual}`);
+  const name = own?.name ?? options.as ?? (isOfNamesake ? await freeVolumeName(tree, usual) : usual);
   const path = synced?.path ?? `/vol/${name}`;
   // An attempt that failed has left its volume empty.
   const left = volumes.find((one) => one.name === name);
@@ -65,9 +70,12 @@ export async function shareSynced(
       left &&
       (!left.at.includes(`/vol/${name}`) || (await Array.fromAsync(tree.list(`/vol/${name}`))).length > 0)
     ) {
-      throw new Exit("failed", `This node already has a volume ${name}: choose another name with --as`);
+      throw new Exit(
+        "failed",
+        `This node already has a volume ${name}: choose another name ${howToName(ui.hasForms)}`,
+      );
     }
-    await checkName(tree, name, folder, "--sync");
+    await checkName(tree, name, folder, "--sync", ui.hasForms);
   }
   if (own) await confirmNewGuests(ui, tree, name, options);
   const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
@@ -110,18 +118,32 @@ function listOf(typed: string | undefined, members: MeshStatus["members"]): stri
 }
 
 /** A second volume of the same name would never exchange with the first. */
-export async function checkName(tree: Tree, name: string, folder: string, how = "--in-place"): Promise<void> {
+export async function checkName(
+  tree: Tree,
+  name: string,
+  folder: string,
+  how = "--in-place",
+  hasForms = false,
+): Promise<void> {
   const other = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
   if (other === undefined) return;
   const takeUp = other.access === undefined
     ? ""
-    : ` To keep this folder the same as that: lux9 subscribe ${name} ${how} ${shellWord(folder)}.`;
+    : ` To keep this folder the same as that: ${
+      hasForms ? 'use "Accept a shared folder"' : `lux9 subscribe ${name} ${how} ${shellWord(folder)}`
+    }.`;
   throw new Exit(
     "failed",
     visible(
-      `${other.sharer} already shares a volume ${name}.${takeUp} To share another volume, name it with --as`,
+      `${other.sharer} already shares a volume ${name}.${takeUp} To share another volume, name it ${
+        howToName(hasForms)
+      }`,
     ),
   );
+}
+
+function howToName(hasForms: boolean | undefined): string {
+  return hasForms ? 'under "More options"' : "with --as";
 }
 
 export async function shareVolume(

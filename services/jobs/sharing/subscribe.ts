@@ -5,7 +5,7 @@ import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
 import { pollUntil } from "../../../lib/async/poll.ts";
 import { exists, Exit, joinPath } from "../../../os/mod.ts";
 import { foldersOf } from "../folders/folder_files.ts";
-import { showArrival, syncFolder } from "../folders/sync_folder.ts";
+import { noteLines, showArrival, syncFolder } from "../folders/sync_folder.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { keepLocal } from "./keep_local.ts";
@@ -176,6 +176,7 @@ export async function subscribeOn(
         await arrived(ui, tree, volume, { advice: folderAdvice({ folder: synced, thin }) });
       },
     });
+    if (direction === "receive-only") await warnOfUnsent(ui, tree, synced);
   }
   if (folder !== undefined) {
     await steps!.takeUpFolder(folder, {
@@ -183,6 +184,18 @@ export async function subscribeOn(
       isWritable: shared?.access !== "read" && !isReceiveOnly,
     });
   }
+}
+
+/** A file whose name the volume has too was renamed, and no other node ever hears of that. */
+async function warnOfUnsent(ui: FrontEnd, tree: Tree, folder: string): Promise<void> {
+  const { unsynced } = (await foldersOf(tree)).find((one) => one.folder === folder) ?? {};
+  if (!unsynced?.count) return;
+  ui.warn(
+    visible(
+      `${folder} only receives, so these files stay on this machine alone. One with "conflict" in its name is your version of a shared file:`,
+    ),
+  );
+  for (const line of noteLines(unsynced)) ui.warn(line);
 }
 
 /** The shared volume of that name; undefined if the node does not hear of one soon. */

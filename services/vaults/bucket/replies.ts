@@ -128,7 +128,7 @@ export function failureOf(reply: Reply, settings: BucketSettings): NineError {
     return new NineError(
       "EACCES",
       `${endpoint} refuses the keys (${said}): they must list, read, write and delete. ` +
-        "lux9 vault add and restore take others from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        'Enter others in the form "Set up a backup". lux9 vault add and restore take them from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
     );
   }
   if (status >= 300 && status < 400) {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
-import { cpSync, renameSync } from "node:fs";
+import { cpSync, readdirSync, renameSync } from "node:fs";
 import { slowness, until } from "../../support/slowness.ts";
 import type { Lab, Machine, SetupLab } from "../lab.ts";
 import { Person } from "./person.ts";
@@ -33,6 +33,9 @@ const STEPS = [
   uploadThroughOutage,
   deleteFolder,
   restoreFolder,
+  addMoreFolders,
+  acceptReadOnlyOverOwnFile,
+  checkAndRemoveBackup,
   anotherSignIn,
 ];
 
@@ -119,7 +122,7 @@ async function backUp(story: Story): Promise<void> {
   await desk.page.emulateMedia({ media: "print" });
   assert.match(
     await desk.page.locator("body").innerText(),
-    new RegExp(`^Lux9 paper key.*${key}.*vault restore`, "s"),
+    new RegExp(`^Lux9 paper key.*${key}.*vault restore.* --to ~/restored`, "s"),
   );
   await desk.page.emulateMedia({ media: null });
   await confirmKey(desk, key);
@@ -246,6 +249,89 @@ async function restoreFolder(story: Story): Promise<void> {
   await phone.press("Restore");
   await phone.sees("Restored Holiday");
   await checkAllCopies(story);
+}
+
+async function openForm(me: Person, title: string): Promise<void> {
+  await me.goTo("Set up");
+  await me.follow(new RegExp(`^${title}`));
+}
+
+async function addFolderAt(me: Person, folder: string): Promise<void> {
+  await openForm(me, "Add a folder");
+  await me.find("textbox", "Folder").fill(folder);
+  await me.press("Add folder");
+}
+
+async function addMoreFolders({ lab, desk, phone }: Story): Promise<void> {
+  const { folder: top } = lab.desktop;
+  Deno.mkdirSync(`${top}/broken/Фото`, { recursive: true });
+  Deno.writeTextFileSync(`${top}/broken/Фото/.lux9ignore`, "too long\n".repeat(200_000));
+  await addFolderAt(desk, `${top}/broken/Фото`);
+  await desk.sees("Фото was not added");
+  for (const [path, volume] of [["Фото", "Foto"], ["Документы", "Dokumenty"], ["other/Фото", "Foto-2"]]) {
+    Deno.mkdirSync(`${top}/${path}`, { recursive: true });
+    Deno.writeTextFileSync(`${top}/${path}/list.txt`, "tea\n");
+    await addFolderAt(desk, `${top}/${path}`);
+    await isDone(desk, `is in sync with /vol/${volume}: 1 file`);
+  }
+  await openForm(desk, "Remove a folder");
+  await desk.find("combobox", "Folder").selectOption(`${top}/other/Фото`);
+  await desk.check("setup-remove");
+  await desk.press("Remove folder");
+  await desk.press("Yes");
+  await isDone(desk, "is not synced any more");
+  assert.equal(Deno.readTextFileSync(`${top}/other/Фото/list.txt`), "tea\n");
+  await desk.follow("Go to Overview");
+  await desk.sees(`${top}/Документы`);
+  assert.doesNotMatch(await desk.find("region", "Folders").innerText(), /(broken|other)\/Фото/);
+
+  Deno.mkdirSync(`${lab.laptop.folder}/Фото`);
+  await addFolderAt(phone, `${lab.laptop.folder}/Фото`);
+  await isDone(phone, "is in sync with /vol/Foto: 0 files");
+}
+
+/** The laptop has a volume of the same name too. */
+async function acceptReadOnlyOverOwnFile({ lab, desk, phone }: Story): Promise<void> {
+  await openForm(desk, "Share a folder");
+  await desk.find("textbox", "Folder to share").fill(`${lab.desktop.folder}/Фото`);
+  await desk.find("checkbox", /^Read-only/).check();
+  await desk.press("Share folder");
+  await isDone(desk, "The volume Foto is shared");
+
+  const folder = `${lab.laptop.folder}/Lists`;
+  Deno.mkdirSync(folder);
+  Deno.writeTextFileSync(`${folder}/list.txt`, "milk\n");
+  await phone.goTo("Mesh");
+  await phone.follow("Accept a shared folder: Foto");
+  await phone.find("textbox", "Keep it in").fill(folder);
+  await phone.press("Accept folder");
+  await phone.sees(/your file is renamed/);
+  await phone.press("Yes");
+  await phone.sees("Done, with warnings");
+  const renamed = [...Deno.readDirSync(folder)].find(({ name }) => name.includes("conflict"))!.name;
+  await phone.sees(renamed);
+  assert.equal(Deno.readTextFileSync(`${folder}/${renamed}`), "milk\n");
+}
+
+async function checkAndRemoveBackup({ desk, lab, vault, paperKey, expected }: Story): Promise<void> {
+  async function check(repairs: boolean): Promise<void> {
+    await openForm(desk, "Check a backup");
+    await desk.find("textbox", "Paper key").fill(paperKey);
+    await desk.find("checkbox", /^Repair it first/).setChecked(repairs);
+    await desk.press("Check backup");
+  }
+  await check(false);
+  await isDone(desk, "can be restored");
+  const files = readdirSync(vault, { recursive: true }).map((path) => `${vault}/${path}`);
+  Deno.removeSync(files.reduce((a, b) => Deno.statSync(a).size > Deno.statSync(b).size ? a : b));
+  await check(true);
+  await desk.sees(/can be restored/);
+
+  await openForm(desk, "Remove a backup");
+  await desk.press("Remove backup");
+  await desk.press("Yes");
+  await desk.sees(/The copy there stays/);
+  assert.equal(diff(expected, await lab.readVault(vault, paperKey)), "");
 }
 
 async function anotherSignIn({ lab, desk }: Story): Promise<void> {

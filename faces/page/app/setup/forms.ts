@@ -20,6 +20,8 @@ export interface Known {
   readonly subject?: string;
   readonly mesh?: Mesh;
   readonly usualNodeName?: string;
+  /** The names of the synced folders or of the backups, for a form that `choosesFrom` them. */
+  readonly choices?: readonly string[];
 }
 
 interface Form {
@@ -27,6 +29,8 @@ interface Form {
   readonly verb: string;
   /** Whether it is for a node in a mesh, if that matters. */
   readonly isInMesh?: boolean;
+  /** The kind of the overview's lines that it offers. */
+  readonly choosesFrom?: "folder" | "vault";
   fields(known: Known): Child;
 }
 
@@ -73,14 +77,14 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
         checkbox(
           "sameDisk",
           "Allow the same disk",
-          "For a location below /media or /mnt that is meant to be on the disk of your files (--same-disk).",
+          "For a location below /media or /mnt that is meant to be on the disk of your files.",
         ),
         thin(),
         text(
           "paperKey",
           "Paper key that you already have",
           { placeholder: "AGE-SECRET-KEY-1…" },
-          "For a backup that another machine has made (--key).",
+          "For a backup that another machine has made.",
         ),
       ),
     ],
@@ -182,7 +186,38 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
       ];
     },
   },
+  "check-backup": {
+    purpose: "Rehearse a restore. It reads the whole backup, and shows that your paper key opens it.",
+    verb: "Check backup",
+    choosesFrom: "vault",
+    fields: (known) => [
+      choice("backup", "Backup", known),
+      div("needs-right", text("paperKey", "Paper key", { placeholder: "AGE-SECRET-KEY-1…" })),
+      checkbox("repair", "Repair it first", "This node stores again what the backup has lost."),
+    ],
+  },
+  "remove-folder": {
+    purpose: "Stop syncing a folder. Its files and their history stay.",
+    verb: "Remove folder",
+    choosesFrom: "folder",
+    fields: (known) => choice("folder", "Folder", known),
+  },
+  "remove-backup": {
+    purpose: "Stop keeping a backup up to date. The copy that it has stays.",
+    verb: "Remove backup",
+    choosesFrom: "vault",
+    fields: (known) => choice("backup", "Backup", known),
+  },
 };
+
+function choice(name: string, label: string, { choices = [], subject }: Known): Child {
+  const options = choices.map((value) => h("option", { value, selected: value === subject }, visible(value)));
+  return labelled(
+    label,
+    h("select", { name, required: true }, options),
+    options.length > 0 ? undefined : "There is none yet.",
+  );
+}
 
 function source(label: string, value: string | undefined): Child {
   return folder("source", label, {
@@ -239,7 +274,7 @@ function nodeName({ usualNodeName }: Known): Child {
 }
 
 function volumeName(): Child {
-  return text("as", "Name of the volume", {}, "Needed if the folder's name is taken (--as).");
+  return text("as", "Name of the volume", {}, "By default, it is named after the folder.");
 }
 
 function thin(): Child {

@@ -9,6 +9,9 @@ export const FORM_NAMES = {
   join: { title: "Join a mesh", icon: "node" },
   share: { title: "Share a folder", icon: "upload" },
   accept: { title: "Accept a shared folder", icon: "download" },
+  "check-backup": { title: "Check a backup", icon: "done" },
+  "remove-folder": { title: "Remove a folder", icon: "remove" },
+  "remove-backup": { title: "Remove a backup", icon: "remove" },
 } as const;
 
 export type Kind = keyof typeof FORM_NAMES;

@@ -2,6 +2,7 @@
 import { hasStatus } from "../base/api.ts";
 import { poll } from "../base/changes.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
+import { readOverview } from "../base/overview.ts";
 import { link } from "../base/paths.ts";
 import type { View } from "../base/view.ts";
 import { plural } from "../base/words.ts";
@@ -26,7 +27,13 @@ export const view: View = async ({ query, signal }) => {
   const [first, mesh] = await Promise.all([readStatus(), readMesh(signal), styles]);
   const kinds = (Object.keys(FORMS) as Kind[]).filter((kind) => FORMS[kind].isInMesh !== !mesh);
   const kind = kinds.find((kind) => kind === query.get("form"));
-  const known = { mesh, subject: query.get("subject") ?? undefined, usualNodeName: first.usualNodeName };
+  const choices = kind && await readChoices(kind, signal);
+  const known = {
+    mesh,
+    choices,
+    subject: query.get("subject") ?? undefined,
+    usualNodeName: first.usualNodeName,
+  };
   const form = kind && formCard(kind, known, () => page.classList.contains("has-right"), onStarted);
   const cards = new Map<string, JobCard>();
   const jobs = div("stack");
@@ -102,6 +109,13 @@ function readMesh(signal: AbortSignal): Promise<Mesh | undefined> {
   return getFresh<Mesh>("mesh", undefined, signal).catch((thrown) =>
     hasStatus(thrown, 404) ? undefined : Promise.reject(thrown)
   );
+}
+
+async function readChoices(kind: Kind, signal: AbortSignal): Promise<string[] | undefined> {
+  const { choosesFrom } = FORMS[kind];
+  if (choosesFrom === undefined) return undefined;
+  const { lines } = await readOverview(signal);
+  return [...new Set(lines.filter((line) => line.kind === choosesFrom).map(({ name }) => name))];
 }
 
 function withoutRight({ openCommand }: Status): Child {

@@ -1,0 +1,79 @@
+/** The forms that check or remove what the others have set up. */
+import type { Tree } from "../../9p/mod.ts";
+import { visible } from "../../lib/text/escape.ts";
+import { withUserFolder } from "../../node/users/mod.ts";
+import { Exit } from "../../os/mod.ts";
+import { folderOf, foldersOf, orderFolder } from "../jobs/folders/folder_files.ts";
+import { removeFolder } from "../jobs/folders/remove_folder.ts";
+import { reportRestored, warnOfGaps } from "../jobs/vaults/check_vault.ts";
+import {
+  announceVaultLosses,
+  askVaults,
+  loadFormat,
+  vaultArgument,
+  vaultsOf,
+} from "../jobs/vaults/client.ts";
+import { removeVault } from "../jobs/vaults/remove_vault.ts";
+import { syncVaults } from "../jobs/vaults/sync_vaults.ts";
+import type { RestoreRow } from "../vaults/mod.ts";
+import type { Form } from "./form_text.ts";
+import type { WebFrontEnd } from "./web_front_end.ts";
+
+export async function removeFolderBy(
+  ui: WebFrontEnd,
+  tree: Tree,
+  form: Form<"remove-folder">,
+): Promise<void> {
+  const folder = await folderOf(tree, withUserFolder(form.folder));
+  const row = (await foldersOf(tree)).find((one) => one.folder === folder);
+  if (!row) throw new Exit("failed", visible(`${folder} is not synced: Overview lists the folders`));
+  ui.confirm(
+    `The files stay in ${folder}, and ${row.path} keeps its copy and the history. ` +
+      "Later changes reach no other node and no backup.\nStop syncing this folder?",
+  );
+  if (await removeFolder(ui, tree, folder, { isThin: row.thin === true })) {
+    await orderFolder(tree, ["retire", folder]);
+    ui.print("Its backup keeps what it has, and gets no more changes of this folder");
+  }
+}
+
+export async function removeBackup(ui: WebFrontEnd, tree: Tree, form: Form<"remove-backup">): Promise<void> {
+  const { volume, vault } = await ownBackup(tree, form);
+  await announceVaultLosses(ui, tree, { kind: "remove-vault", volume, vault });
+  ui.confirm(
+    `The copy in ${vault} stays, and the paper key still opens it.\nStop backing up ${volume} there?`,
+  );
+  ui.print(await removeVault(ui, tree, { volume, vault, drops: false }));
+}
+
+export async function checkBackup(ui: WebFrontEnd, tree: Tree, form: Form<"check-backup">): Promise<void> {
+  const { volume, vault } = await ownBackup(tree, form);
+  if (!form.paperKey) {
+    throw new Exit("usage", "Enter the paper key: the check shows that it opens the backup");
+  }
+  const paperKey = (await loadFormat()).paperKeyIn(form.paperKey);
+  if (form.repair) await syncVaults(ui, tree, { volume, heals: true });
+  const rows = await askVaults<RestoreRow[]>(ui, tree, {
+    do: "check",
+    volume,
+    vault: vaultArgument(vault),
+    paperKey,
+  });
+  await warnOfGaps(ui, tree, rows);
+  const advice = form.repair
+    ? "This node could not repair it"
+    : 'To mend it, go back and choose "Repair it first"';
+  reportRestored(ui, rows, {
+    verdict: ({ problems }) => problems.length === 0 ? "can be restored" : `has problems\n${advice}`,
+    timeText: (time) => time,
+  });
+}
+
+async function ownBackup(
+  tree: Tree,
+  { backup }: { backup: string },
+): Promise<{ volume: string; vault: string }> {
+  const row = (await vaultsOf(tree)).vaults.find(({ volume, vault }) => `${volume} in ${vault}` === backup);
+  if (row) return row;
+  throw new Exit("failed", visible(`This node has no backup ${backup}: Overview lists them`));
+}
