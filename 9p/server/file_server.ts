@@ -58,8 +58,6 @@ export interface User {
   readonly scopes?: readonly Scope[];
   /** The session belongs to a token or an agent, which acts for the user. */
   readonly isDelegated?: boolean;
-  /** The node's own observer, which reads everybody's errors despite its scopes. No client can claim this. */
-  readonly isObserver?: boolean;
 }
 
 /**

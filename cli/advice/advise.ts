@@ -1,7 +1,7 @@
 import type { Command } from "../base/command_line/command.ts";
-import { type Finding, muteFinding, readAdvice } from "../../faces/client/advice/mod.ts";
+import { adviceFor, type Finding, muteFinding, readAdvice } from "../../faces/client/advice/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
-import { findingLines, withTarget } from "./finding_lines.ts";
+import { findingLines } from "./finding_lines.ts";
 import { Exit } from "../base/exit.ts";
 import { type Level, withLevel } from "../base/command_line/level.ts";
 import { print, printJson, printLines, warn } from "../base/output.ts";
@@ -43,11 +43,9 @@ async function advise({ level, all, mute, unmute, json, ...options }: Options): 
     await muteFinding(tree, id, mute !== undefined);
     if (!json) return print(`${escapeText(id)} is ${mute === undefined ? "shown again" : "muted"}`);
   }
-  const advice = await readAdvice(tree);
-  const [findings, muted] = [advice.findings, advice.muted].map((list) =>
-    list.map((finding) => withTarget(finding, options))
-  );
-  if (json) return printJson({ ...advice, findings, muted });
+  const advice = adviceFor(await readAdvice(tree), options);
+  if (json) return printJson(advice);
+  const { findings, muted } = advice;
   const columns = Deno.stdout.isTerminal() ? Deno.consoleSize().columns || 80 : Infinity;
   const block = (isMuted: boolean) => (finding: Finding) =>
     findingLines(finding, { level, columns, isMuted });

@@ -2,7 +2,6 @@ import type { Finding } from "../../faces/client/advice/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import type { Level } from "../base/command_line/level.ts";
 import { shellWord, visible } from "../base/output.ts";
-import type { ConnectOptions } from "../base/connect.ts";
 import { styled } from "../base/terminal/mod.ts";
 import { wrapped } from "../base/terminal/wrap.ts";
 
@@ -37,18 +36,4 @@ export function findingLines(finding: Finding, { level, columns, isMuted, isPlai
       escapeText(shellWord(id))
     }`,
   ];
-}
-
-/** Points the command at the node that was asked, if that is not the user's usual one. */
-export function withTarget(finding: Finding, { addr, home }: ConnectOptions): Finding {
-  const { argv, on } = finding.remedy;
-  const isForNode = argv[0] === "lux9" && on === undefined;
-  // These two work on a home's files, and `certificate` usually on another machine.
-  const target = !isForNode || argv[1] === "certificate" ? [] : [
-    ...addr === undefined || argv[1] === "token" ? [] : ["--addr", addr],
-    ...home === undefined ? [] : ["--home", home],
-  ];
-  const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
-  const words = argv.toSpliced(end, 0, ...target);
-  return { ...finding, remedy: { ...finding.remedy, argv: words, command: words.map(shellWord).join(" ") } };
 }

@@ -1,8 +1,7 @@
 import { Errno, errnoOf, exists, joinPath, NineError, resolvePath } from "../../os/mod.ts";
 import { isLocked } from "./home_container.ts";
 import { Exit } from "./exit.ts";
-import { withUserFolder } from "../../node/users/user_folder.ts";
-import { dataFolder } from "./machine_paths.ts";
+import { dataFolder, withUserFolder } from "../../node/users/user_folder.ts";
 import { shellWord } from "./output.ts";
 
 /** A home has at least one of these, even before its first node has run. */

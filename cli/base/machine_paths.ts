@@ -1,14 +1,4 @@
-import { userFolder } from "../../node/users/user_folder.ts";
-import { joinPath, resolvePath, statIfThere } from "../../os/mod.ts";
-
-/**
- * Where a user's programs keep their data: `$XDG_DATA_HOME`, else `~/.local/share`. Undefined where neither the
- * environment nor the system knows a home.
- */
-export function dataFolder(): string | undefined {
-  const home = userFolder();
-  return absolute("XDG_DATA_HOME") ?? (home === undefined ? undefined : joinPath(home, ".local", "share"));
-}
+import { resolvePath, statIfThere } from "../../os/mod.ts";
 
 /** Where temporary files go: `$TMPDIR` where that is a folder, else `/tmp`. Absolute, since people are shown paths in it. */
 export function temporaryFolder(): string {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { processUser } from "../../node/users/mod.ts";
-import { dataFolder, temporaryFolder } from "./machine_paths.ts";
+import { dataFolder } from "../../node/users/mod.ts";
+import { temporaryFolder } from "./machine_paths.ts";
 import { homeOf } from "./home.ts";
 
 /** With these variables and no others of their names. */

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { userFolder } from "../../node/users/mod.ts";
+import { dataFolder, userFolder } from "../../node/users/mod.ts";
 import { exists, isWithin, LAUNCHER, replaceFile } from "../../os/mod.ts";
 import { Exit } from "../base/exit.ts";
-import { absolute, dataFolder } from "../base/machine_paths.ts";
+import { absolute } from "../base/machine_paths.ts";
 import { versionsFolder } from "../../node/home/folder.ts";
 import { findTool, type Outcome, run } from "../base/system_tools.ts";
 

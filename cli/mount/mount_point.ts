@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { userFolder } from "../../node/users/mod.ts";
-import { dataFolder } from "../base/machine_paths.ts";
+import { dataFolder } from "../../node/users/user_folder.ts";
 import { homePath, isHome } from "../base/home.ts";
 import { isWithin, PROGRAM_ROOT } from "../../os/mod.ts";
 import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";

@@ -1,4 +1,5 @@
 import { pollUntil } from "../../lib/async/poll.ts";
+import { withTarget } from "../../lib/text/lux9_command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import {
   type Line,
@@ -10,8 +11,8 @@ import {
 } from "../../services/overview/mod.ts";
 import { awaitSent } from "./await_sent.ts";
 import { Exit } from "../base/exit.ts";
-import { print, printJson, shellWord, visible } from "../base/output.ts";
-import type { ConnectAndJsonOptions, ConnectOptions } from "../base/connect.ts";
+import { print, printJson, visible } from "../base/output.ts";
+import type { ConnectAndJsonOptions } from "../base/connect.ts";
 import { momentText } from "../base/text/field_text.ts";
 
 const MARKS = { ok: " ", working: "~", unknown: "?", attention: "!" };
@@ -30,7 +31,7 @@ export async function summary(
     : { overview: await readSettled(tree, check ? SETTLE_MS : 0), waited: undefined };
   const lines = read.lines.map((line) => ({
     ...line,
-    command: line.command && withTarget(line.command, options),
+    command: line.command && withTarget(line.command, { home: options.home }),
   }));
   const overview = { ...read, lines };
   if (json) printJson(overview);
@@ -51,15 +52,6 @@ async function readSettled(tree: Tree, ms: number): Promise<Overview> {
     () => readOverview(tree),
     (overview) => overview.level !== "working",
   );
-}
-
-/** Points a command for this node at the home that was asked. */
-function withTarget(command: string, { home }: ConnectOptions): string {
-  if (home === undefined || !command.startsWith("lux9 ") || / # on \S+$/.test(command)) return command;
-  const flag = `--home ${shellWord(home)}`;
-  const words = command.match(/(?:'[^']*'|\\.|\S)+/g)!.map((word) => word === "&&" ? `${flag} &&` : word);
-  const end = words.findIndex((word) => word === "#" || word === "--");
-  return words.toSpliced(end < 0 ? words.length : end, 0, flag).join(" ");
 }
 
 function printLine(line: Line): void {

@@ -14,7 +14,7 @@ export {
   unscopedOwnerFile,
 } from "./owner_only.ts";
 export { processClaim, processUser } from "./process_user.ts";
-export { userFolder, withUserFolder } from "./user_folder.ts";
+export { dataFolder, userFolder, withUserFolder } from "./user_folder.ts";
 export {
   type AuthMode,
   hasUser,

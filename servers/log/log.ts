@@ -213,7 +213,7 @@ export function log(options: LogOptions): Log {
       if (node.name === "invalidations") return watchForCache(call);
       countOpen(user);
       if (node.name === "events") return watch(user);
-      const seesAll = user.standing === "owner" && (!user.scopes || user.isObserver);
+      const seesAll = user.standing === "owner" && !user.scopes;
       return { user, bytes: errors.of(seesAll ? undefined : errorKey(user.name, user.scopes)) };
     },
     close(node, handle) {

@@ -61,11 +61,11 @@ const LAG_MS = 1000;
 /** How long a quick one waits for the folders. */
 const QUICK_MS = 100;
 
-/**
- * Returns the function that measures a node. A quick measurement leaves out the volumes that would take time. A passive one
- * covers all volumes, but asks no other node and no vault.
- */
-export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "quick") => Promise<Health> {
+/** A quick measurement leaves out the volumes that would take time. A passive one covers all, but asks no other node and no vault. */
+export type Effort = "thorough" | "passive" | "quick";
+
+/** Returns the function that measures a node. */
+export function healthGauge(node: Gauged): (effort: Effort) => Promise<Health> {
   const gauges = new WeakMap<GaugedStore, VolumeGauge>();
   return async (effort) => {
     const isQuick = effort === "quick";

@@ -1,7 +1,9 @@
 /**
- * The observer: `/health.json` has a node's facts, and pure checks turn them and the error log into the findings of `/advice`.
+ * `/health.json` has a node's facts, and pure checks turn them and the error log into findings for `services/overview`.
  *
  * @module
  */
-export { adviceFiles } from "./advice_files.ts";
+export { capitalized } from "./checks/check.ts";
 export type { FileSample, Health, VolumeHealth } from "./health.ts";
+export type { Effort } from "./health_gauge.ts";
+export { CHECKS, observe } from "./observe.ts";

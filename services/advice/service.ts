@@ -1,7 +1,9 @@
 import { roomAt } from "../../state/disk/mod.ts";
 import { children } from "../../lib/supervisor/mod.ts";
 import { type DiskSample, SAMPLE_MS, storedSamples, withSample } from "./disk_samples.ts";
-import type { adviceFiles } from "./mod.ts";
+import type { Effort } from "./health_gauge.ts";
+import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import { requireUnscopedOwner } from "../../node/users/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import { agreed } from "../agreed/service.ts";
 import { vaults } from "../vaults/service.ts";
@@ -15,23 +17,19 @@ import { translators } from "../translators/service.ts";
 import { exists, replaceFile } from "../../os/mod.ts";
 import { log } from "../base/log/service.ts";
 
-const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
+const load = (): Promise<typeof import("./health_gauge.ts")> =>
+  import(import.meta.resolve("./health_gauge.ts"));
 
 /** A disk with more room is reported only for its trend. */
 const ROOMY_BYTES = 1e9;
 const CHANGE_BYTES_MIN = 1e6;
 
-/** `/advice` and `/health.json`. Until somebody reads them, the service only notes the disk's free space once an hour. */
+/** `/health.json`. Until somebody asks for it, the service only notes the disk's free space once an hour. */
 export const advice = declareService({
   name: "advice",
   needs: { log, volumes, mesh, agreed, servers, vaults, folders, publishers, translators },
-  paths: {
-    advice: { kind: "control" },
-    "advice.json": { kind: "control" },
-    "advice.count": { kind: "control" },
-    "health.json": { kind: "control" },
-  },
-  home: ["advice.muted", "advice.disk"],
+  paths: { "health.json": { kind: "control" } },
+  home: ["advice.disk"],
   async start(
     node,
     { log, volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders, publishers, translators },
@@ -61,72 +59,67 @@ export const advice = declareService({
     const httpListeners = () => [...node.config.http ?? [], ...node.launch?.http ?? []];
     const voters = () => agreed.loaded?.links && agreed.loaded.voters;
     const hasUnappliedEdits = () => node.configuration.status().isEdited;
-    /** The observer takes some megabytes, so a mere count does not load it into a node where nothing has happened. */
+    /** The checks take some megabytes, so a mere count does not load them into a node where nothing has happened. */
     const isIdle = () =>
-      volumes.opened().length === 0 && !hasUnappliedEdits() && roomAt(node.home).free >= ROOMY_BYTES &&
+      !gauge.isUsed && volumes.opened().length === 0 && !hasUnappliedEdits() &&
+      roomAt(node.home).free >= ROOMY_BYTES &&
       !voters()?.trouble && !mesh.running?.peers.some(({ way }) => way === "away") &&
       translators.computed.unseenNotes().length === 0 && !translators.computed.hidden.hasSuspects &&
       !httpListeners().some((listener) => listener.includes(",cert=")) &&
       [...children.values()].every(({ crashTimesMs }) => crashTimesMs.length === 0);
 
-    let loaded: Promise<ReturnType<typeof adviceFiles>> | undefined;
-    const files = () =>
-      loaded ??= load().then(({ adviceFiles }) =>
-        adviceFiles({
-          home: node.home,
-          owner: node.call.user,
-          serve: node.serve,
-          isServer: servers.has,
-          diskSamples: () => samples,
-          // `data` is served before it exists, and opening it would create it.
-          volumes: () =>
-            volumes.served().filter((name) => volumes.names().includes(name)).map((name) => (
-              {
-                name,
-                at: placesOf(name),
-                isOpen: volumes.opened().includes(name),
-                store: () => volumes.store(name),
-              }
-            )),
-          vaults: async (isQuick) => isQuick ? vaults.rows() : await vaults.report(),
-          hasLocalFiles: (volume) => volumes.hasLocalFiles(volume),
-          foldersOf: folders.facts,
-          nestedFoldersOf: folders.nestedIn,
-          async secondCopiesOf(volume, at) {
-            const { secondCopies }: typeof import("../space/second_copies.ts") = await import(
-              import.meta.resolve("../space/second_copies.ts")
-            );
-            return await secondCopies(await volumes.store(volume), at, folders.declared());
-          },
-          contentsOn: mesh.contentsOn,
-          translatorDifferences: publishers.differences,
-          unseenNotes: translators.computed.unseenNotes,
-          hiddenOutputs: translators.hiddenOutputs,
-          mesh: () => mesh.running,
-          voters,
-          takesUpdates: () => "update" in node.config,
-          httpListeners,
-          hasUnappliedEdits,
-        })
-      );
-    // They are not listed, so that a copy or a search of the tree does not start the observer.
-    const hidden = { isListed: false, mode: 0o400 };
+    const gauge = new AtFirstUse(async () =>
+      (await load()).healthGauge({
+        home: node.home,
+        owner: node.call.user,
+        isServer: servers.has,
+        diskSamples: () => samples,
+        // `data` is served before it exists, and opening it would create it.
+        volumes: () =>
+          volumes.served().filter((name) => volumes.names().includes(name)).map((name) => (
+            {
+              name,
+              at: placesOf(name),
+              isOpen: volumes.opened().includes(name),
+              store: () => volumes.store(name),
+            }
+          )),
+        vaults: async (isQuick) => isQuick ? vaults.rows() : await vaults.report(),
+        hasLocalFiles: (volume) => volumes.hasLocalFiles(volume),
+        foldersOf: folders.facts,
+        nestedFoldersOf: folders.nestedIn,
+        async secondCopiesOf(volume, at) {
+          const { secondCopies }: typeof import("../space/second_copies.ts") = await import(
+            import.meta.resolve("../space/second_copies.ts")
+          );
+          return await secondCopies(await volumes.store(volume), at, folders.declared());
+        },
+        contentsOn: mesh.contentsOn,
+        translatorDifferences: publishers.differences,
+        unseenNotes: translators.computed.unseenNotes,
+        hiddenOutputs: translators.hiddenOutputs,
+        mesh: () => mesh.running,
+        voters,
+        takesUpdates: () => "update" in node.config,
+        httpListeners,
+        hasUnappliedEdits,
+      })
+    );
+    const measure = async (effort: Effort) => await (await gauge.get())(effort);
     return {
       sampleDisk,
-      passive: async () => await (await files()).passive(),
+      isIdle,
+      measure,
       files: {
-        advice: {
-          ...hidden,
-          mode: 0o600,
-          text: async (call) => await (await files()).text(call),
-          command: async (line, call) => await (await files()).command(line, call),
+        "health.json": {
+          // So a copy or a search of the tree measures nothing.
+          isListed: false,
+          mode: 0o400,
+          async text(call) {
+            requireUnscopedOwner(call);
+            return jsonText(await measure("thorough"));
+          },
         },
-        "advice.json": { ...hidden, text: async (call) => jsonText(await (await files()).advice(call)) },
-        "advice.count": {
-          ...hidden,
-          text: async (call) => !loaded && isIdle() ? "" : `${await (await files()).count(call)}\n`,
-        },
-        "health.json": { ...hidden, text: async (call) => jsonText(await (await files()).health(call)) },
       },
       stop: () => clearInterval(timer),
     };

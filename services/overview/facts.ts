@@ -35,7 +35,12 @@ export interface Facts {
     readonly agreedConflicts?: readonly { readonly path: string; readonly isOwn: boolean }[];
   };
   readonly health?: Health;
-  readonly advice?: Advice;
+  /** The results of the checks in `services/advice`, whether they are muted or not. */
+  readonly checked?: Pick<Advice, "findings" | "unchecked">;
+  /** The ids of findings, and the names of checks. */
+  readonly muted?: ReadonlySet<string>;
+  /** The node's home, if a command needs `--home` to find it. */
+  readonly home?: string;
   readonly folders?: readonly FolderRow[];
   /** When an earlier overview found each folder and node in sync. */
   readonly succeeded?: ReadonlyMap<string, string | undefined>;

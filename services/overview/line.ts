@@ -1,3 +1,4 @@
+import type { Advice } from "../../faces/client/advice/mod.ts";
 import { type Gap, needsAttention, type StandingProblem } from "../../lib/stages/mod.ts";
 
 /** The worst comes first. `working` ends by itself. */
@@ -11,6 +12,13 @@ export interface Overview {
   readonly lines: readonly Line[];
   /** The inventory behind the verdict. */
   readonly items: readonly Item[];
+  /** The node's home, if a command needs `--home` to find it. */
+  readonly home?: string;
+}
+
+/** The overview, and its problems as `/advice.json` has them. */
+export interface Judgement extends Overview {
+  readonly advice: Advice;
 }
 
 /** Something that holds users' data. */
@@ -71,10 +79,12 @@ export interface Line {
     | "lost-folder"
     | "left-out-files"
     | "unsent-changes";
-  /** The id of the observer's finding that this line shows. */
+  /** For a problem: the id of its finding. */
   readonly finding?: string;
   /** A problem that puts neither data nor the quorum at risk. Its level is `ok`, so it does not fail `status --check`. */
   readonly isWarning?: boolean;
+  /** Of a vault: all vaults of its volume are on the disk of the files. */
+  readonly isOnSameDisk?: boolean;
   /** Another line reports the cause of this one. */
   readonly isConsequence?: boolean;
   readonly isAway?: boolean;
@@ -109,6 +119,10 @@ export interface Delivery {
   readonly hasArrived: boolean;
   /** Set while its folders are busy: the time by its clock, and the time up to which they have copied all changes. */
   readonly folders?: { readonly nowMs: number; readonly copiedMs: number };
+}
+
+export function isProblem({ level, isWarning }: Line): boolean {
+  return level === "attention" || isWarning === true;
 }
 
 export function worst(levels: readonly Level[]): Level {

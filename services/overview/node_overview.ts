@@ -1,12 +1,19 @@
 import { type Duplex, type Listener, NineError, Tree, type User } from "../../9p/mod.ts";
 import { markMissing, ShareLinks } from "../../faces/access/mod.ts";
-import { order } from "../../faces/client/control/mod.ts";
+import { order, readErrors } from "../../faces/client/control/mod.ts";
+import type { Advice } from "../../faces/client/advice/mod.ts";
+import { within } from "../../lib/async/pause.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { splitWords } from "../../lib/text/words.ts";
 import type { Config } from "../../node/config/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { ownClient } from "../../node/service/own_client.ts";
+import { dataFolder } from "../../node/users/mod.ts";
+import { joinPath } from "../../os/mod.ts";
+import { type Effort, type Health, observe } from "../advice/mod.ts";
 import type { FolderRow } from "../folders/settings.ts";
-import type { Overview } from "./line.ts";
+import type { Judgement } from "./line.ts";
+import { Mutes } from "./mutes.ts";
 import type { Facts } from "./facts.ts";
 import { overviewOf } from "./overview_of.ts";
 import { reportReader } from "./read_overview.ts";
@@ -23,57 +30,60 @@ interface Host {
   isInMesh(): boolean;
   places(): Pick<Facts, "volumes" | "unmounted" | "served">;
   servers(): Config["servers"];
-  vaults(isPassive?: boolean): Promise<Facts["vaults"]>;
+  vaults(effort: Effort): Promise<Facts["vaults"]>;
   deadDenials(): Promise<string[]>;
   passiveMesh(): Promise<Facts["mesh"]>;
-  passiveAdvice(): Promise<Pick<Facts, "health" | "advice">>;
+  health(effort: Effort): Promise<Health>;
 }
 
-/** The contents of `/overview.json` and `/metrics`, and the lines of `/overview.ctl`. The caller checks the access. */
-export class NodeOverview {
-  #succeeded = new Map<string, string | undefined>();
+/** How long a count waits for the folders. */
+const QUICK_MS = 100;
 
+/** The contents of `/overview.json`, `/advice` and `/metrics`, and the lines of `/overview.ctl`. The caller checks the access. */
+export class NodeOverview {
+  readonly mutes: Mutes;
+  #succeeded = new Map<string, string | undefined>();
   #metrics: Promise<string> | undefined;
 
-  constructor(readonly host: Host) {}
+  constructor(readonly host: Host) {
+    this.mutes = new Mutes(host.home);
+  }
 
-  read(): Promise<Overview> {
-    const { host } = this;
-    return this.#asOwner(async (tree) => {
-      const { read, failures } = reportReader(tree);
-      const links = new ShareLinks(httpFolder(host.home));
-      // In the order in which a change travels, so that it cannot slip between two reports.
-      const overview = overviewOf({
-        ...await this.#holdersOfData(tree, await read("/folders.json")),
-        health: await read("/health.json"),
-        mesh: host.isInMesh() ? await read("/mesh/status.json") : undefined,
-        vaults: await host.vaults(),
-        status: await read("/status.json"),
-        advice: await read("/advice.json"),
-        links: await markMissing(tree, links.list(), links),
-        deadDenials: await host.deadDenials(),
-        succeeded: this.#succeeded,
-        failures,
-      });
-      this.#succeeded = new Map(
-        overview.lines.filter(({ kind }) => kind === "folder" || kind === "node").map((
-          one,
-        ) => [one.name, one.succeeded]),
-      );
-      return overview;
-    });
+  async read(): Promise<Judgement> {
+    const overview = overviewOf({ ...await this.#facts("thorough"), succeeded: this.#succeeded });
+    const stages = overview.lines.filter(({ kind }) => kind === "folder" || kind === "node");
+    this.#succeeded = new Map(stages.map((one) => [one.name, one.succeeded]));
+    return overview;
+  }
+
+  async advice(): Promise<Advice> {
+    const { advice, home } = await this.read();
+    return { ...advice, home };
+  }
+
+  async adviceText(): Promise<string> {
+    return (await this.advice()).findings.flatMap(({ id, severity, summary, evidence, remedy }) => [
+      `${severity} ${id}: ${summary}`,
+      ...evidence.map((line) => `  ${line}`),
+      `  ${remedy.on ?? ""}$ ${remedy.command}`,
+    ]).map((line) => `${escapeText(line)}\n`).join("");
+  }
+
+  /** The number of findings by the facts that are at hand: it opens no volume, and asks no other node. */
+  async count(): Promise<number> {
+    return overviewOf(await this.#facts("quick")).advice.findings.length;
   }
 
   /** Scrapes that overlap share one measurement. */
   metrics(): Promise<string> {
-    return this.#metrics ??= this.#passiveFacts()
+    return this.#metrics ??= this.#facts("passive")
       .then((facts) => nodeMetrics(facts, overviewOf(facts)))
       .finally(() => this.#metrics = undefined);
   }
 
   /** `known` are the ids of earlier problems. Members are dialled only if one of those is about a member that is there. */
   async problems(known: readonly string[]): Promise<Problems> {
-    let facts = await this.#passiveFacts();
+    let facts = await this.#facts("passive");
     if (facts.mesh?.members.some(({ name, way }) => way !== "away" && known.includes(`node:${name}`))) {
       facts = {
         ...facts,
@@ -83,18 +93,35 @@ export class NodeOverview {
     return problemsOf(overviewOf(facts).lines, facts);
   }
 
-  /** The facts that this node has without dialling a member or a bucket. */
-  #passiveFacts(): Promise<Facts> {
+  /** Only a thorough look dials members and buckets. Monitoring runs unasked, and so is passive. */
+  #facts(effort: Effort): Promise<Facts> {
     const { host } = this;
+    const isQuick = effort === "quick";
     return this.#asOwner(async (tree): Promise<Facts> => {
       const { read, failures } = reportReader(tree);
+      // In the order in which a change travels, so that it cannot slip between two reports.
+      const rows = read<FolderRow[]>("/folders.json");
+      const holders = isQuick
+        ? { folders: await within(QUICK_MS, rows) }
+        : await this.#holdersOfData(tree, await rows);
+      const health = await read("/health.json", () => host.health(effort));
+      const mesh = host.isInMesh() && !isQuick
+        ? await read("/mesh/status.json", effort === "passive" ? host.passiveMesh : undefined)
+        : undefined;
+      const vaults = await read("/vaults.json", () => host.vaults(effort));
+      const errors = await read("/log/errors", () => readErrors(tree));
+      const links = new ShareLinks(httpFolder(host.home));
       return {
-        ...await this.#holdersOfData(tree, await read("/folders.json")),
-        mesh: await read("/mesh/status.json", host.passiveMesh),
-        vaults: await read("/vaults.json", () => host.vaults(true)),
-        ...await read("/health.json", host.passiveAdvice),
+        ...holders,
+        health,
+        mesh,
+        vaults,
         status: await read("/status.json"),
-        deadDenials: await host.deadDenials(),
+        checked: observe(health && errors && { health, errors, nowMs: Date.now() }),
+        muted: await read("/advice", () => this.mutes.read()),
+        links: effort === "thorough" ? await markMissing(tree, links.list(), links) : [],
+        deadDenials: isQuick ? [] : await host.deadDenials(),
+        home: host.home === joinPath(dataFolder() ?? "/", "lux9") ? undefined : host.home,
         failures,
       };
     });

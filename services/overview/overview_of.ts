@@ -1,21 +1,22 @@
 import { counted } from "../../lib/text/counted.ts";
 import { commandOf } from "../../lib/text/lux9_command.ts";
 import type { Facts } from "./facts.ts";
+import { shownFindings, withFindings } from "./findings.ts";
 import { inventoryOf } from "./inventory.ts";
-import { type Item, type Level, levelOf, type Line, type Overview, worst } from "./line.ts";
+import { type Item, type Judgement, type Level, levelOf, type Line, worst } from "./line.ts";
 import { backupLines, remedyText } from "./lines/backup_lines.ts";
 import { cacheLines } from "./lines/cache_lines.ts";
-import { folderLines } from "./lines/folder_lines.ts";
+import { folderFinding, folderLines } from "./lines/folder_lines.ts";
 import { membershipLines, shareLines } from "./lines/membership_lines.ts";
 import { meshLines } from "./lines/mesh_lines.ts";
-import { vaultLines } from "./lines/vault_lines.ts";
+import { sameDiskLines, vaultLines } from "./lines/vault_lines.ts";
 import { volumeLines } from "./lines/volume_lines.ts";
 import { waitingLines, warningLines } from "./lines/warning_lines.ts";
 import { withoutConsequences } from "./problems.ts";
 import { verdictsOf } from "./verdicts.ts";
 
 /** The one place that decides what is safe. Commands, the web UI, metrics and notifications present its result. */
-export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
+export function overviewOf(facts: Facts, now: Date = new Date()): Judgement {
   const { health, folders = [], vaults = [], links = [], mesh } = facts;
   const gaps = health?.volumes.flatMap(({ gaps = [] }) => gaps).filter(({ stage }) => stage === "folder") ??
     [];
@@ -29,6 +30,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
       {
         kind: "folder",
         name: gap.name!,
+        finding: folderFinding(gap.name!, facts),
         level: levelOf(gap),
         text: gap.reason ?? gap.state,
         command: commandOf("folder", "scan", gap.name!),
@@ -46,6 +48,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
       : [],
     ...Array.from(verdicts.vaults, ([row, verdict]) => vaultLines(row, verdict, facts)).flat(),
   ].map((line): Line => ({ ...line, succeeded: line.succeeded ?? facts.succeeded?.get(line.name) }));
+  const sameDisk = sameDiskLines(facts);
   const all = [
     ...stages,
     ...backups,
@@ -62,23 +65,31 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
     )),
     ...waitingLines(facts),
     ...warningLines(facts),
+    ...sameDisk,
     ...shareLines(facts),
     ...mesh ? membershipLines(mesh) : [],
     ...findingLines(facts, backups),
     ...deadDenialLines(facts),
     ...facts.failures,
   ];
-  const lines = withoutConsequences(all, facts);
+  const { lines, advice } = withFindings(withoutConsequences(all, facts), facts);
   const level = worst(lines.map(({ level }) => level));
   const verdict = level === "ok" && stages.length === 0
     ? "Nothing is synced or backed up yet"
-    : verdictOf(level, lines, items, facts) + sameDiskText(facts);
-  const warnings = lines.filter(({ isWarning }) => isWarning).length;
+    : verdictOf(level, lines, items, facts) + sameDiskText(sameDisk);
+  // The verdict has spelled out those about a disk.
+  const warnings = lines.filter(({ isWarning, finding }) => isWarning && !finding!.startsWith("same-disk:"));
+  const counts = [
+    warnings.length > 0 && counted(warnings.length, "warning"),
+    advice.muted.length > 0 && counted(advice.muted.length, "muted finding"),
+  ].filter(Boolean).join(", ");
   return {
     level,
-    verdict: warnings > 0 ? `${verdict} (${counted(warnings, "warning")})` : verdict,
+    verdict: counts ? `${verdict} (${counts})` : verdict,
     lines,
     items,
+    home: facts.home,
+    advice,
   };
 }
 
@@ -120,15 +131,9 @@ function verdictOf(
   }`;
 }
 
-/** Names the folders and volumes that one dead disk would take with all their vaults. */
-function sameDiskText({ vaults = [], health }: Facts): string {
-  const byVolume = Map.groupBy(vaults.filter(({ sameAs }) => !sameAs), ({ volume }) => volume);
-  const names = [...byVolume].flatMap(([volume, rows]) => {
-    if (!rows.every(({ sameDisk }) => sameDisk)) return [];
-    const folders = health?.volumes.find(({ name }) => name === volume)?.folders;
-    return folders?.length ? folders : [volume];
-  });
-  return names.length > 0 ? `. Every backup of ${names.join(", ")} is on the same disk as the files` : "";
+function sameDiskText(lines: readonly Line[]): string {
+  const names = lines.map(({ name }) => name).join(", ");
+  return names && `. Every backup of ${names} is on the same disk as the files`;
 }
 
 /** One line for each policy file, since a single change of the mesh can affect thousands of rules. */
@@ -147,21 +152,25 @@ function deadDenialLines({ deadDenials = [] }: Facts): Line[] {
   }));
 }
 
-function findingLines({ volumes = [], health, advice }: Facts, backups: readonly Line[]): Line[] {
+function findingLines(facts: Facts, backups: readonly Line[]): Line[] {
+  const { volumes = [], health, checked } = facts;
   const level = "attention";
+  const conflicts =
+    health?.volumes.filter(({ conflicts }) => conflicts > 0).map(({ name, conflicts }): Line => ({
+      kind: "conflicts",
+      name,
+      level,
+      text: counted(conflicts, "conflict"),
+      command: "lux9 conflicts ls",
+      finding: checked?.findings.find(({ id }) => id === `old-conflicts:${name}`)?.id,
+    })) ?? [];
+  const shown = new Set([...backups, ...conflicts].map(({ finding }) => finding));
   return [
     ...volumes.filter((name) => !health?.volumes.some((one) => one.name === name)).map((name): Line => (
       { kind: "volume", name, level, text: "cannot be measured", command: "lux9 volume ls" }
     )),
-    ...health?.volumes.filter(({ conflicts }) => conflicts > 0).map(({ name, conflicts }): Line => (
-      { kind: "conflicts", name, level, text: counted(conflicts, "conflict"), command: "lux9 conflicts ls" }
-    )) ?? [],
-    // The findings that are left out have lines of their own, or say nothing about the safety of stored files.
-    ...advice?.findings.filter(({ check, id }) =>
-      check !== "not-synced" && check !== "old-conflicts" && check !== "unseen-notes" &&
-      check !== "hidden-output" &&
-      !backups.some(({ name }) => id === `only-copy:${name}`)
-    ).map((finding): Line => (
+    ...conflicts,
+    ...shownFindings(facts).filter(({ id }) => !shown.has(id)).map((finding): Line => (
       {
         kind: "advice",
         name: finding.check,
@@ -171,8 +180,8 @@ function findingLines({ volumes = [], health, advice }: Facts, backups: readonly
         command: remedyText(finding),
         ...finding.isHarmless && { isWarning: true },
       }
-    )) ?? [],
-    ...advice?.unchecked.map(({ check, reason }): Line => (
+    )),
+    ...checked?.unchecked.map(({ check, reason }): Line => (
       { kind: "check", name: check, level: "unknown", text: reason, command: "lux9 advise" }
     )) ?? [],
   ];

@@ -98,12 +98,12 @@ Deno.test("overviewOf: the verdict names the files that no vault has", () => {
   const withLocal = { name: "data", at: ["/data"], otherCopies: 1, hasLocalFiles: true };
   assert.match(verdictOf({ health: { volumes: [withLocal] } }), /backed up, except for local folders$/);
   const health = { volumes: [{ name: "notes", at: ["/notes"], names: 1, otherCopies: 0 }] };
-  const advice = {
+  const checked = {
     findings: [{ id: "only-copy:notes", remedy: { argv: ["lux9", "share", "notes"] } }],
     unchecked: [],
   };
-  assert.equal(verdictOf({ health, advice }), "1 thing needs attention: notes is not backed up");
-  const { lines } = overviewOf({ failures: [], health, advice } as unknown as Facts);
+  assert.equal(verdictOf({ health, checked }), "1 thing needs attention: notes is not backed up");
+  const { lines } = overviewOf({ failures: [], health, checked } as unknown as Facts);
   assert.match(lines[0].command!, /^lux9 vault add notes DIR/);
 });
 

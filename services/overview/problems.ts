@@ -1,6 +1,8 @@
 /** The problems among the lines of `lux9 status`, one for each cause. Notifications and metrics have no checks of their own. */
+import { withTarget } from "../../lib/text/lux9_command.ts";
 import type { Facts } from "./facts.ts";
-import { type Line, vaultLineName } from "./line.ts";
+import { shownFindings } from "./findings.ts";
+import { isProblem, type Line, vaultLineName } from "./line.ts";
 
 export interface Problem {
   /** It stays the same while the problem lasts, although the text may change. */
@@ -19,8 +21,8 @@ export interface Problems {
   hasEnded(id: string): boolean;
 }
 
-export function problemsOf(lines: readonly Line[], { advice, failures }: Facts): Problems {
-  const shown = lines.filter((line) => (line.level === "attention" || line.isWarning) && !line.isConsequence);
+export function problemsOf(lines: readonly Line[], facts: Facts): Problems {
+  const shown = lines.filter((line) => isProblem(line) && !line.isConsequence);
   const present = Array.from(Map.groupBy(shown, problemIdOf), ([id, same]): Problem => {
     const [{ kind, name, command }] = same;
     const text = same.map((line) => line.text).join("; ");
@@ -28,7 +30,7 @@ export function problemsOf(lines: readonly Line[], { advice, failures }: Facts):
       id,
       ...same[0].problem && { subject: idOf(same[0]) },
       text: kind === "advice" ? text : `${kind} ${name}: ${text}`,
-      command,
+      command: command && withTarget(command, { home: facts.home }),
       isWarning: same.every(({ isWarning }) => isWarning),
     };
   });
@@ -38,12 +40,12 @@ export function problemsOf(lines: readonly Line[], { advice, failures }: Facts):
   );
   const open = new Set([
     ...unsettled.map(problemIdOf),
-    ...advice?.findings.flatMap(({ id, explains = [] }) => [id, ...explains]) ?? [],
+    ...shownFindings(facts).flatMap(({ id, explains = [] }) => [id, ...explains]),
   ]);
   // A folder that is paused or starting does not know its standing problems.
   const isUnseen = (id: string) =>
     unsettled.some((line) => !line.problem && id.startsWith(`${idOf(line)}\0`));
-  const isComplete = failures.length === 0 && !advice?.unchecked.length;
+  const isComplete = facts.failures.length === 0 && !facts.checked?.unchecked.length;
   return { present, hasEnded: (id) => isComplete && !open.has(id) && !isUnseen(id) };
 }
 
@@ -53,7 +55,8 @@ function problemIdOf(line: Line): string {
 }
 
 /** Leaves out the findings whose cause has a line that needs attention. Lines about backups and nodes stay, with a mark. */
-export function withoutConsequences(lines: readonly Line[], { advice, health, vaults = [] }: Facts): Line[] {
+export function withoutConsequences(lines: readonly Line[], facts: Facts): Line[] {
+  const { health, vaults = [] } = facts;
   const alarms = new Set(lines.filter(({ level, isSent }) => level === "attention" && !isSent).map(idOf));
   const failing = vaults.filter((row) => alarms.has(`vault:${vaultLineName(row)}`));
   const withFailingOuter = health?.volumes.filter(({ outerBackups }) =>
@@ -63,7 +66,7 @@ export function withoutConsequences(lines: readonly Line[], { advice, health, va
   const consequences = new Set([
     ...withFailingOuter?.map(({ name }) => `only-copy:${name}`) ?? [],
     ...failing.flatMap(({ volume, vault }) => [`only-copy:${volume}`, `node-unseen:${vault}`]),
-    ...advice?.findings.flatMap(({ id, explains = [] }) => alarms.has(id) ? explains : []) ?? [],
+    ...shownFindings(facts).flatMap(({ id, explains = [] }) => alarms.has(id) ? explains : []),
   ]);
   if (alarms.has("disk-filling") && health?.disk.freeBytes === 0) {
     // A full disk fails the exchange with every member.
@@ -75,6 +78,8 @@ export function withoutConsequences(lines: readonly Line[], { advice, health, va
   });
 }
 
+/** Users' alert rules match these ids. A stage keeps its own in every state, so that a retry is not taken for a recovery. */
 function idOf({ finding, kind, name }: Line): string {
-  return finding ?? `${kind}:${name}`;
+  const isStage = kind === "folder" || kind === "vault" || kind === "conflicts";
+  return !isStage && finding || `${kind}:${name}`;
 }

@@ -14,16 +14,20 @@ const load = (): Promise<typeof import("./node_overview.ts")> =>
   import(import.meta.resolve("./node_overview.ts"));
 const loadRoutes = (): Promise<typeof import("./routes.ts")> => import(import.meta.resolve("./routes.ts"));
 
-/** `/overview.json`: the verdict of `lux9 status` and of the page, and `/metrics`. Nothing is loaded or measured until one is read. */
+/** The verdict of `lux9 status` and of the page, its findings in `/advice`, and `/metrics`. Nothing is loaded or measured until one is read. */
 export const overview = declareService({
   name: "overview",
   needs: { volumes, mesh, vaults, advice, policyFiles },
   paths: {
+    advice: { kind: "control" },
+    "advice.json": { kind: "control" },
+    "advice.count": { kind: "control" },
     metrics: { kind: "control", givesWay: true },
     "overview.json": { kind: "control" },
     "overview.ctl": { kind: "control" },
     "routes.json": { kind: "control" },
   },
+  home: ["advice.muted"],
   streams: { routes: /^$/ },
   start(node, { volumes: { volumes }, mesh, vaults, advice, policyFiles }) {
     const loaded = new AtFirstUse(async () =>
@@ -31,9 +35,10 @@ export const overview = declareService({
         home: node.home,
         owner: node.call.user,
         serve: node.serve,
-        vaults: vaults.report,
+        vaults: async (effort) =>
+          effort === "quick" ? vaults.rows() : await vaults.report(effort === "passive"),
         passiveMesh: mesh.passiveStatus,
-        passiveAdvice: advice.passive,
+        health: advice.measure,
         deadDenials: policyFiles.deadDenials,
         isInMesh: () => mesh.running !== undefined,
         servers: () => node.config.servers,
@@ -44,6 +49,7 @@ export const overview = declareService({
         }),
       })
     );
+    /** Findings quote the names of anybody's files. */
     function forOwner(call: RequestContext): ReturnType<typeof loaded.get> {
       requireUnscopedOwner(call);
       return loaded.get();
@@ -61,6 +67,7 @@ export const overview = declareService({
       if (role === "relay") return duplex.close();
       await (await loadRoutes()).sendRoutes(duplex, mesh.running);
     });
+    // So a copy or a search of the tree measures nothing.
     const hidden = { isListed: false, mode: 0o400 };
     return {
       problems: async (known: readonly string[]) => await (await loaded.get()).problems(known),
@@ -72,7 +79,20 @@ export const overview = declareService({
         metrics: { ...hidden, text: async (call) => await (await forMonitor(call, "/metrics")).metrics() },
         "overview.json": {
           ...hidden,
-          text: async (call) => jsonText(await (await forMonitor(call, "/overview.json")).read()),
+          text: async (call) =>
+            jsonText({ ...await (await forMonitor(call, "/overview.json")).read(), advice: undefined }),
+        },
+        advice: {
+          ...hidden,
+          mode: 0o600,
+          text: async (call) => await (await forOwner(call)).adviceText(),
+          command: async (line, call) => await (await forOwner(call)).mutes.command(line),
+        },
+        "advice.json": { ...hidden, text: async (call) => jsonText(await (await forOwner(call)).advice()) },
+        "advice.count": {
+          ...hidden,
+          text: async (call) =>
+            !loaded.isUsed && advice.isIdle() ? "" : `${await (await forOwner(call)).count()}\n`,
         },
         "overview.ctl": {
           ...hidden,

@@ -6,13 +6,12 @@ import { issue, newAuthority, newKey } from "../../faces/certificates/mod.ts";
 import { serverCertificate } from "../../faces/certificates/signing.ts";
 import { readAdvice } from "../../faces/client/advice/mod.ts";
 import { findTool } from "../../cli/base/system_tools.ts";
-import { asObserver } from "../../services/advice/observer_session.ts";
 import { keep } from "../../services/http/certificates/kept.ts";
 import { lockHome } from "../../node/home/lock.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { type LiveNode, liveNode } from "../../services/testing/live_node.ts";
 import { advice } from "../../services/advice/service.ts";
-import { delegatedUname, loadUsers } from "../../node/users/mod.ts";
+import { delegatedUname } from "../../node/users/mod.ts";
 import { inFolder, lux9, ok, run } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
@@ -29,7 +28,7 @@ async function startNode(yaml?: string): Promise<LiveNode> {
   return { ...node, [Symbol.asyncDispose]: () => (lock.release(), node[Symbol.asyncDispose]()) };
 }
 
-Deno.test("a healthy node gives no advice, and the observer can change nothing", async () => {
+Deno.test("a healthy node gives no advice, and only its owner may ask", async () => {
   await using node = await startNode();
   const { home, client } = node;
   assert.equal(await node.read("/advice.count"), "", "a count does not load the observer");
@@ -38,14 +37,6 @@ Deno.test("a healthy node gives no advice, and the observer can change nothing",
   assert.equal(await node.read("/advice.count"), "0\n");
   assert.ok(!existsSync(`${home}/volumes/data`), "looking makes no volume");
 
-  const { owner } = loadUsers(node.parse(""));
-  await asObserver({ owner, serve: (duplex, who) => node.tree.services.serve(duplex, who) }, async (tree) => {
-    assert.equal(JSON.parse(await tree.readText("/health.json")).home, home);
-    for (const path of ["/ctl", "/advice", "/data/new"]) {
-      await assert.rejects(tree.writeFile(path, "mute only-copy\n"), isRefusal);
-    }
-    await assert.rejects(tree.readFile("/status.json"), isRefusal);
-  });
   for (const grant of [{ user: "nobody" }, { scopes: [{ path: "/", write: true }] }]) {
     await using other = await Tree.dial(`unix!${socketOf(home)}`, { uname: delegatedUname(grant) });
     for (const path of ["/advice", "/advice.json", "/advice.count", "/health.json"]) {
@@ -64,7 +55,7 @@ Deno.test("findings about a volume are counted, muted and cured", async () => {
   const [old, fresh] = ["it's", "fresh"].map((name) => `/data/a b/${name}.conflict-01234567-01234567`);
   for (const path of ["/data/a b/it's", old, fresh]) await node.write(path, path);
   const only = await found(client, "only-copy:data");
-  assert.deepEqual(await idsOf(client), ["only-copy:data"]);
+  assert.deepEqual(await idsOf(client), ["only-copy:data", "conflicts:data"]);
   await client.setattr(old, { mtime: { sec: Math.floor(Date.now() / 1000) - 9 * 86_400, nsec: 0 } });
   await found(client, "old-conflicts:data");
   assert.match(await on("status"), /^advice +2 findings: see lux9 advise$/m);
@@ -82,12 +73,15 @@ Deno.test("findings about a volume are counted, muted and cured", async () => {
   await run("sh", "-c", command.replace("  Run: lux9", LAUNCHER));
   await gone(client, "old-conflicts:data");
   await client.stat(fresh);
+  await client.remove(fresh);
+  await gone(client, "conflicts:data");
 
   await on("advise", "--unmute", only.id);
   assert.deepEqual(await idsOf(client), [only.id]);
   await inFolder(async (otherDisk) => {
     await follow(only, home, otherDisk);
     await gone(client, only.id);
+    await found(client, "same-disk:data");
     await on("vault", "rm", "data", otherDisk);
   });
 });

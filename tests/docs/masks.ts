@@ -14,7 +14,7 @@ interface Mask {
 export const SHOWN_HOME = "/home/ada";
 /** The tests put a folder in the place of a page's backup disk, and Lux9 rightly warns of that. */
 const SAME_DISK =
-  /^.*: It is on the same disk as the files.*\n|\. It is on the same disk as the files.*|\. Every backup of .* is on the same disk as the files/gm;
+  /^\* check .*: has no backup on another disk.*\n.*\n|^.*: It is on the same disk as the files.*\n|\. It is on the same disk as the files.*|\. Every backup of .* is on the same disk as the files/gm;
 
 /** An invitation to a mesh. A page may shorten it with `…`. */
 export const SHOWN_INVITATION = /lux9a(?:[a-z2-7]*…[a-z2-7]*|[a-z2-7]{100,})/;

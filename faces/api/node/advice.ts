@@ -1,5 +1,5 @@
 import { createRoute, z } from "@hono/zod-openapi";
-import { muteFinding, readAdvice } from "../../client/advice/mod.ts";
+import { adviceFor, muteFinding, readAdvice } from "../../client/advice/mod.ts";
 import { type Api, json, jsonBody } from "../schemas.ts";
 
 const tags = ["status"];
@@ -53,7 +53,10 @@ const MUTE = createRoute({
 });
 
 export function adviceRoutes(api: Api): void {
-  api.openapi(READ, async (c) => c.json(Advice.parse(await readAdvice(c.env.caller.files.tree)), 200));
+  api.openapi(READ, async (c) => {
+    const advice = await readAdvice(c.env.caller.files.tree);
+    return c.json(Advice.parse(adviceFor(advice, { home: advice.home })), 200);
+  });
   api.openapi(MUTE, async (c) => {
     const { id, muted } = c.req.valid("json");
     await muteFinding(c.env.caller.files.tree, id, muted);

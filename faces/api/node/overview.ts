@@ -1,5 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { order } from "../../client/control/mod.ts";
+import { withTarget } from "../../../lib/text/lux9_command.ts";
 import { type Api, json, jsonBody } from "../schemas.ts";
 
 const tags = ["status"];
@@ -67,11 +68,12 @@ const ROUTES = createRoute({
 });
 
 export function overviewRoutes(api: Api): void {
-  api.openapi(
-    READ,
-    async (c) =>
-      c.json(Overview.parse(JSON.parse(await c.env.caller.files.tree.readText("/overview.json"))), 200),
-  );
+  api.openapi(READ, async (c) => {
+    const { home, ...read } = JSON.parse(await c.env.caller.files.tree.readText("/overview.json"));
+    const overview = Overview.parse(read);
+    for (const line of overview.lines) line.command &&= withTarget(line.command, { home });
+    return c.json(overview, 200);
+  });
   api.openapi(
     ROUTES,
     async (c) =>

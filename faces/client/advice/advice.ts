@@ -1,10 +1,20 @@
 import { Errno, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
 import { order } from "../control/mod.ts";
-import type { Advice } from "./finding.ts";
+import { argvOf, type Target, withTarget } from "../../../lib/text/lux9_command.ts";
+import type { Advice, Finding } from "./finding.ts";
 
-/** The observer looks anew at each call. */
+/** The node looks anew at each call. */
 export async function readAdvice(tree: Tree, signal?: AbortSignal): Promise<Advice> {
   return JSON.parse(await tree.readText("/advice.json", undefined, signal).catch(explain));
+}
+
+/** Points the commands at the node that was asked. */
+export function adviceFor(advice: Advice, target: Target): Advice {
+  function pointed(finding: Finding): Finding {
+    const command = withTarget(finding.remedy.command, finding.remedy.on ? {} : target);
+    return { ...finding, remedy: { ...finding.remedy, argv: argvOf(command), command } };
+  }
+  return { ...advice, findings: advice.findings.map(pointed), muted: advice.muted.map(pointed) };
 }
 
 /** `id` names a finding, or a check for all its findings. */

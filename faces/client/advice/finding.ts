@@ -5,6 +5,8 @@ export interface Advice {
   readonly muted: readonly Finding[];
   /** The checks that could not read their sources, so their silence means nothing. */
   readonly unchecked: readonly { readonly check: string; readonly reason: string }[];
+  /** The node's home, if a command needs `--home` to find it. */
+  readonly home?: string;
 }
 
 /** A problem that the observer has seen. Its texts may quote the names of anybody's files. */

@@ -3,5 +3,5 @@
  *
  * @module
  */
-export { muteFinding, readAdvice } from "./advice.ts";
+export { adviceFor, muteFinding, readAdvice } from "./advice.ts";
 export type { Advice, Finding, Remedy } from "./finding.ts";

@@ -11,6 +11,7 @@ export const hiddenOutputs: Check = {
   find: ({ health: { hiddenOutputs: paths = [] } }) =>
     paths.slice(0, FINDINGS_MAX).map((path) => ({
       subject: escapeText(path),
+      isHarmless: true,
       summary: `${path} is stored, and hides the output of its recipe`,
       evidence: [
         `Changes to ${path}.fn and its inputs do not show`,

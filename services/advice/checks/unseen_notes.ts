@@ -13,6 +13,7 @@ export const unseenNotes: Check = {
     const recent = health.unseenNotes?.filter(({ readMs }) => nowMs - readMs < DAY_MS) ?? [];
     return recent.slice(0, FINDINGS_MAX).map(({ path, notes }) => ({
       subject: escapeText(path),
+      isHarmless: true,
       summary: `A program read ${path} without seeing what was guessed or left out`,
       evidence: notes.slice(0, NOTES_MAX),
       remedy: {

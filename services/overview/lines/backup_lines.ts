@@ -4,6 +4,7 @@ import { ignoredByInnerText } from "../../folders/texts/ignored_by_inner_text.ts
 import { lostFolderCommands } from "../../folders/texts/lost_folder_text.ts";
 import type { FolderRow } from "../../folders/settings.ts";
 import type { Facts } from "../facts.ts";
+import { shownFindings } from "../findings.ts";
 import { keptBackCount, volumeOfFolder } from "../inventory.ts";
 import { commandOf } from "../../../lib/text/lux9_command.ts";
 import type { Item, Line } from "../line.ts";
@@ -48,9 +49,10 @@ export function backupLines(facts: Facts, items: readonly Item[], verdicts: Verd
   ];
 }
 
-function volumeLine(volume: VolumeHealth, { advice, folders = [] }: Facts): Line {
+function volumeLine(volume: VolumeHealth, facts: Facts): Line {
+  const { folders = [] } = facts;
   const { name, at, otherCopies, cache, outerBackups } = volume;
-  const finding = advice?.findings.find(({ id }) => id === `only-copy:${name}`);
+  const finding = shownFindings(facts).find(({ id }) => id === `only-copy:${name}`);
   const inside = folders.filter(({ path }) => at.some((place) => `${path}/`.startsWith(`${place}/`)));
   const state = cache?.vault
     ? otherCopies < 2
@@ -121,7 +123,7 @@ function sampleText({ count, paths }: FileSample): string {
   return paths.toSorted().join(", ") + (count > paths.length ? ` and ${count - paths.length} more` : "");
 }
 
-function addVaultCommand(volume: string): string {
+export function addVaultCommand(volume: string): string {
   return `${commandOf("vault", "add", volume, "DIR")} # ${DIR_HINT}`;
 }
 

@@ -26,6 +26,7 @@ export function folderLines(
   const line: Line = {
     kind: "folder",
     name: row.folder,
+    finding: folderFinding(row.folder, facts),
     ...wording,
     text: otherwise + wording.text + more,
     ...state.kind !== "synced" && { isBehind: true },
@@ -43,6 +44,11 @@ export function folderLines(
     },
   };
   return subjectLines(line, problems, { namesMore: more !== "" });
+}
+
+/** The id of the finding that a folder has while it is stuck. */
+export function folderFinding(folder: string, facts: Facts): string {
+  return `not-synced:${volumeOfFolder(facts, folder)?.name ?? ""}:${folder}`;
 }
 
 function wordingOf(row: FolderRow, state: FolderState): Wording {

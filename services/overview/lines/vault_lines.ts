@@ -7,6 +7,7 @@ import { readText } from "../../vaults/vault_row.ts";
 import type { VaultState } from "../../vaults/vault_verdict.ts";
 import type { Facts } from "../facts.ts";
 import { levelBehind, type Line, vaultLineName, worst } from "../line.ts";
+import { addVaultCommand } from "./backup_lines.ts";
 import { subjectLines } from "./subject_lines.ts";
 
 type Wording = Pick<Line, "level" | "text" | "command" | "progress" | "isWarning" | "isKeepingUp">;
@@ -21,12 +22,33 @@ export function vaultLines(row: VaultRow, { state, problems }: Verdict<VaultStat
   return subjectLines({
     kind: "vault",
     name: vaultLineName(row),
+    ...state.kind !== "current" && { finding: `not-synced:${volume}:${row.vault}` },
+    ...isOnSameDisk(volume, facts) && { isOnSameDisk: true },
     ...state.kind !== "current" && { command: commandOf("vault", "sync", volume) },
     ...wordingOf(row, state, facts.health?.volumes.find(({ name }) => name === volume)),
     succeeded: isPartial ? undefined : row.time,
     ...lacksChanges && { isBehind: true },
     // A lost folder has one line for all its vaults.
   }, problems.filter(({ kind }) => kind !== "lost-folder"));
+}
+
+/** A warning for each volume that one dead disk would take with all its vaults. */
+export function sameDiskLines(facts: Facts): Line[] {
+  const volumes = new Set(facts.vaults?.map(({ volume }) => volume));
+  return [...volumes].filter((volume) => isOnSameDisk(volume, facts)).map((volume) => ({
+    kind: "check",
+    name: facts.health?.volumes.find(({ name }) => name === volume)?.folders?.join(", ") || volume,
+    finding: `same-disk:${volume}`,
+    level: "ok",
+    isWarning: true,
+    text: "has no backup on another disk. A dead disk would take the files and their backup",
+    command: addVaultCommand(volume),
+  }));
+}
+
+function isOnSameDisk(volume: string, { vaults = [] }: Facts): boolean {
+  const rows = vaults.filter((row) => row.volume === volume && !row.sameAs);
+  return rows.length > 0 && rows.every(({ sameDisk }) => sameDisk);
 }
 
 function wordingOf(row: VaultRow, state: VaultState, measured: VolumeHealth | undefined): Wording {

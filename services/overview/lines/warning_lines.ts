@@ -7,10 +7,10 @@ import { shortenedText } from "../../volumes/shortened_text.ts";
 import type { Facts } from "../facts.ts";
 import type { Line } from "../line.ts";
 
-export function warningLines({ status, advice, health, folders = [] }: Facts): Line[] {
+export function warningLines({ status, checked, health, folders = [] }: Facts): Line[] {
   const lines: Line[] = [];
   const warning = { kind: "check", level: "ok", isWarning: true } as const;
-  const isUpdateExplained = [...advice?.findings ?? [], ...advice?.muted ?? []].some(({ id, severity }) =>
+  const isUpdateExplained = checked?.findings.some(({ id, severity }) =>
     id === "lost-quorum" || id === "unapplied-edits" ||
     id === "metadata-expiring:release" && severity === "urgent"
   );

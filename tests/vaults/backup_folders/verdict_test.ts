@@ -24,7 +24,7 @@ Deno.test("the verdict on a backup folder", (t) =>
 
     await t.step("a synced folder in it is backed up, and the rest is named", async () => {
       await check(0, ALL_IS_WELL);
-      assert.equal(await on("advise"), "");
+      assert.deepEqual((await on("advise")).match(/(?<=--mute )\S+/g), ["same-disk:ada"]);
       sh("echo 1 >ada/notes/disk.iso");
       await check(0, /no backup of some files in \S+notes\. .*leaves out disk.iso\n/s);
       sh("rm ada/notes/disk.iso");
