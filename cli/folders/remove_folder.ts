@@ -14,6 +14,7 @@ import {
   orderFolder,
 } from "../../services/jobs/folders/folder_files.ts";
 import { removalWords, removeFolder } from "../../services/jobs/folders/remove_folder.ts";
+import { lostFolderOf } from "../../services/jobs/vaults/client.ts";
 import { lostFolderText } from "../../services/folders/texts/lost_folder_text.ts";
 import { addFlags } from "../../services/folders/sync/add_flags.ts";
 
@@ -50,7 +51,8 @@ async function remove(given: string, { force, forget, ...options }: Options): Pr
   if (options.dryRun) return await preview(tree, folder, row, removalWords({ force, forget }));
   // Without a row, the command works only for a thin folder that has left lux9.yaml.
   const isThin = row === undefined || row.thin === true;
-  const lost = await removeFolder(TERMINAL, tree, folder, { isThin, force, forget });
+  await removeFolder(TERMINAL, tree, folder, { isThin, force, forget });
+  const lost = await lostFolderOf(tree, folder);
   if (lost) warn(visible(`${lostFolderText(lost)}. Until you do either, lux9 status --check fails`));
   else if (row?.backup) {
     warn(

@@ -10,6 +10,7 @@ import {
   announceVaultLosses,
   askVaults,
   loadFormat,
+  lostFolderOf,
   vaultArgument,
   vaultsOf,
 } from "../jobs/vaults/client.ts";
@@ -31,7 +32,8 @@ export async function removeFolderBy(
     `The files stay in ${folder}, and ${row.path} keeps its copy and the history. ` +
       "Later changes reach no other node and no backup.\nStop syncing this folder?",
   );
-  if (await removeFolder(ui, tree, folder, { isThin: row.thin === true })) {
+  await removeFolder(ui, tree, folder, { isThin: row.thin === true });
+  if (await lostFolderOf(tree, folder)) {
     await orderFolder(tree, ["retire", folder]);
     ui.print("Its backup keeps what it has, and gets no more changes of this folder");
   }

@@ -1,9 +1,6 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { visible } from "../../../lib/text/escape.ts";
-import { ignoreErrno } from "../../../os/mod.ts";
-import type { LostFolder } from "../../folders/texts/lost_folder_text.ts";
 import type { FrontEnd } from "../front_end.ts";
-import { vaultsOf } from "../vaults/client.ts";
 import { orderFolder } from "./folder_files.ts";
 
 export interface Removal {
@@ -12,13 +9,13 @@ export interface Removal {
   readonly forget?: boolean | undefined;
 }
 
-/** The job of `lux9 folder rm`. Returns the folder if a backup has lost it by that, and waits for the user's decision. */
+/** The job of `lux9 folder rm`. */
 export async function removeFolder(
   ui: FrontEnd,
   tree: Tree,
   folder: string,
   { isThin, force, forget }: Removal,
-): Promise<LostFolder | undefined> {
+): Promise<void> {
   const how = removalWords({ force, forget });
   if (isThin && how.length === 0) ui.progress.tell("Copying the large files into the volume");
   await orderFolder(tree, ["rm", folder, ...how]);
@@ -31,8 +28,6 @@ export async function removeFolder(
     outcome = "The volume has given up its files above 1 MiB, except for those that a peer or vault has";
   }
   ui.print(visible(`${folder} is not synced any more. ${outcome}`));
-  const { vaults = [] } = await ignoreErrno(["ENOENT"], vaultsOf(tree)) ?? {};
-  return vaults.flatMap(({ lostFolders = [] }) => lostFolders).find((one) => one.folder === folder);
 }
 
 export function removalWords({ force, forget }: Omit<Removal, "isThin">): string[] {

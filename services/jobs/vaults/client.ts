@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
 import type { Tree } from "../../../9p/mod.ts";
 import { ask } from "../../../faces/client/control/mod.ts";
-import { Errno, errnoOf, Exit, NineError } from "../../../os/mod.ts";
+import { Errno, errnoOf, Exit, ignoreErrno, NineError } from "../../../os/mod.ts";
 import type { HolderChange, VaultRow } from "../../vaults/mod.ts";
+import type { LostFolder } from "../../folders/texts/lost_folder_text.ts";
 import { Pace } from "../pace.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { announceLosses } from "../announce_losses.ts";
@@ -29,6 +30,12 @@ export async function vaultsOf(tree: Tree): Promise<Vaults> {
     throw new NineError(errno, "This tree has no /vaults.json: it is not a node's root");
   });
   return JSON.parse(new TextDecoder().decode(bytes));
+}
+
+/** Set if a backup no longer gets this folder's changes, and waits for the user to continue or end it. */
+export async function lostFolderOf(tree: Tree, folder: string): Promise<LostFolder | undefined> {
+  const { vaults = [] } = await ignoreErrno(["ENOENT"], vaultsOf(tree)) ?? {};
+  return vaults.flatMap(({ lostFolders = [] }) => lostFolders).find((one) => one.folder === folder);
 }
 
 /** Gives a command to the node, and shows the progress until its answer comes. */
