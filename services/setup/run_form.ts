@@ -21,6 +21,7 @@ import { checkBackup, removeBackup, removeFolderBy } from "./upkeep_forms.ts";
 import { freeVolumeName } from "../jobs/folders/default_place.ts";
 import { newVolumeNameOf } from "../jobs/folders/volume_name.ts";
 import type { WebFrontEnd } from "./web_front_end.ts";
+import type { VolumeStatus } from "../mesh/mod.ts";
 import { meshStatusOf } from "../jobs/mesh/order_mesh.ts";
 import { isClosedOnDisk } from "../folders/sync/disk/closed_folder.ts";
 import { Devices } from "../../faces/access/mod.ts";
@@ -161,13 +162,12 @@ async function confirmWiderTerms(ui: WebFrontEnd, tree: Tree, form: Form<"share"
 
 async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promise<void> {
   const folder = realFolder(withUserFolder(form.folder));
-  const as = form.as ?? await nameForAccepted(tree, form.volume, folder);
+  const { volumes = [] } = isInMesh(ui.run.home) ? await meshStatusOf(tree) : {};
+  const shared = volumes.find(({ name }) => name === form.volume);
+  const as = form.as ?? (shared && await nameForAccepted(tree, shared, folder));
   // In a picker it is easy to choose the parent of the folder that was meant.
   if (ignoreErrnoSync(["ENOENT"], () => listDirectory(folder))?.length) {
-    const isReadOnly = (await meshStatusOf(tree)).volumes.find(({ name }) =>
-      name === form.volume
-    )?.access === "read";
-    const effect = form.receiveOnly || isReadOnly
+    const effect = form.receiveOnly || shared?.access === "read"
       ? `The files of ${form.volume} will be put among them. Where a name is taken, your file is renamed, and stays on this machine`
       : `They will be merged with ${form.volume}, and sent to the other nodes`;
     ui.confirm(`${folder} already has files. ${effect}. Continue?`);
@@ -196,13 +196,16 @@ async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promis
 }
 
 /** Undefined unless this node has a volume of its own under the shared one's name. */
-async function nameForAccepted(tree: Tree, volume: string, folder: string): Promise<string | undefined> {
-  const shared = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume);
-  if (shared === undefined || shared.here) return undefined;
+async function nameForAccepted(
+  tree: Tree,
+  shared: VolumeStatus,
+  folder: string,
+): Promise<string | undefined> {
+  if (shared.here) return undefined;
   const synced = (await foldersOf(tree)).find((one) => one.folder === folder);
-  const own = (await volumesOf(tree)).find(({ name }) => name === volume);
+  const own = (await volumesOf(tree)).find(({ name }) => name === shared.name);
   if (own === undefined || own.volume === shared.volume) return undefined;
-  if (synced === undefined) return await freeVolumeName(tree, volume);
+  if (synced === undefined) return await freeVolumeName(tree, shared.name);
   throw new Exit(
     "failed",
     visible(

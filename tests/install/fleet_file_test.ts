@@ -55,7 +55,7 @@ interopTest("a fleet file describes the whole fleet", missing, (t) =>
     await step(
       "one run takes them",
       `lux9 deploy fleet.yaml; ${PI_WORKS}`,
-      `pi: changed…${HOST_STEPS}…The mesh: changed\n${MESH_STEPS}${PI_SAYS}`,
+      `…pi: changed…${HOST_STEPS}…The mesh: changed\n${MESH_STEPS}${PI_SAYS}`,
     );
     await step(
       "a second run changes nothing",
