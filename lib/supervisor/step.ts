@@ -41,7 +41,7 @@ export interface State {
   readonly deadlineMs?: number;
   /** Crashes and failed starts since it was last healthy. */
   readonly failures: number;
-  /** Instances that replaced a dead one. Waking from rest is no restart. */
+  /** Instances that replaced a dead one. Waking from rest is no restart, and neither is a start after `stop`. */
   readonly restarts: number;
   readonly death?: Cause & { readonly atMs: number };
 }
@@ -76,7 +76,7 @@ export function step(state: State, event: Event, nowMs: number, backOff = BACK_O
       if (kind === "stop") return [enter(state, { name: "stopped" }), log(REASONS.stop)];
       const isDue = kind === "start" || kind === "restart" ||
         kind === "need" && phase.name === "resting" || kind === "deadline" && phase.name === "waiting";
-      return isDue ? spawn(state, phase.name !== "resting") : [state];
+      return isDue ? spawn(state, phase.name === "waiting") : [state];
     }
     case "starting":
     case "running":

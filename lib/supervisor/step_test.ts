@@ -116,6 +116,12 @@ Deno.test("step: crashes in a row back off, and are trouble from the third on", 
   assert.equal(child.state.restarts, 9);
 });
 
+Deno.test("step: a stop and a start are no restart", () => {
+  const child = new Simulation();
+  for (const kind of ["need", "ready", "stop", "exited", "start"] as const) child.send({ kind });
+  assert.deepEqual([child.isAlive, child.state.restarts], [true, 0]);
+});
+
 Deno.test("step: a child that ignores stop is killed, and one that outlives the kill is reported", () => {
   const child = new Simulation();
   child.send({ kind: "start" });
