@@ -13,6 +13,8 @@ export interface RefusedSave {
   readonly file: string;
   /** A write has failed, so the text may lack its end. */
   readonly isPartial?: boolean;
+  /** Names the read that the text was edited from, if the text says so. */
+  readonly read?: string;
 }
 
 interface KeptText extends Omit<RefusedSave, "user"> {
@@ -90,6 +92,19 @@ export class RefusedTexts {
       if (empty.length > 0) this.onChange();
       return Promise.resolve();
     });
+  }
+
+  /** Ends the reports of the texts that an accepted save from the same read has corrected. The texts stay. */
+  noteCorrection({ user, file, read }: Required<Omit<RefusedSave, "isPartial">>): void {
+    const folder = this.#folderOf(user);
+    const corrected = [...this.#kept.values()].filter((one) =>
+      one.folder === folder && one.file === file && one.read === read
+    );
+    for (const { name } of corrected) {
+      ignoreErrnoSync(["ENOENT"], () => Deno.removeSync(`${folder}/.${name}`));
+      this.#kept.delete(name);
+    }
+    if (corrected.length > 0) this.onChange();
   }
 
   #emptyTextsOf(file: string): KeptText[] {
@@ -216,11 +231,13 @@ export class RefusedTexts {
 }
 
 /** A text whose record is damaged, or was cut short by a crash, is reported under its own name. */
-function readRecord(path: string, name: string): Pick<KeptText, "file" | "reason" | "isPartial"> {
+function readRecord(path: string, name: string): Pick<KeptText, "file" | "reason" | "isPartial" | "read"> {
   try {
-    const { file, reason, isPartial } = JSON.parse(Deno.readTextFileSync(path));
+    const { file, reason, isPartial, read } = JSON.parse(Deno.readTextFileSync(path));
     const isWhole = typeof file === "string" && typeof reason === "string";
-    if (isWhole) return { file, reason, isPartial: isPartial === true };
+    if (isWhole) {
+      return { file, reason, isPartial: isPartial === true, ...typeof read === "string" && { read } };
+    }
   } catch { /* The same holds for a record that cannot be read. */ }
   return { file: name, reason: "The record of its file and of the reason is damaged" };
 }

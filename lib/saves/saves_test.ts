@@ -45,6 +45,19 @@ Deno.test("refused texts: only the writer and the owner reach a text, and it is 
   assert.deepEqual([open().reports(), texts.names(ANN)], [[], []]);
 });
 
+Deno.test("refused texts: a correction ends only the reports of its own read, and keeps their texts", async () => {
+  using folder = tempFolder();
+  const open = () => new RefusedTexts(folder.path, { shownAt: "kept", bytesMax: 100 });
+  const save = { user: "ann", file: "a", read: "first" };
+  for (const text of ["x", "y"]) await open().keep(save, bytes(text), "Bad");
+  for (const other of [{ user: "eve" }, { file: "b" }, { read: "second" }]) {
+    open().noteCorrection({ ...save, ...other });
+  }
+  assert.equal(open().reports().length, 1);
+  open().noteCorrection(save);
+  assert.deepEqual([open().reports(), open().names(ANN).length], [[], 2]);
+});
+
 Deno.test("refused texts: older texts of the same user make room", async () => {
   using folder = tempFolder();
   const texts = new RefusedTexts(folder.path, { shownAt: "kept", bytesMax: 10, hasReasonFiles: true });

@@ -13,6 +13,7 @@ const MOVE_MS = 2000;
 /** So long a reader waits to see whether a removal is the first step of a `mv`. */
 const GAP_MS = 1000;
 const REMOVALS_MAX = 1000;
+const BASE_BYTES_MAX = 4096;
 
 /** A document that was just removed. */
 interface Removal {
@@ -97,12 +98,14 @@ export class Editor {
       if (this.scratch.hasRoom(user, bytes.length)) return this.scratch.write(user, name, bytes);
       throw new NineError("ENOSPC", "The folder has too many files that are no documents: remove some");
     }
+    const read = readOf(bytes);
     try {
       await this.#save(name, bytes, user, isMoved);
       this.#removals.forget(name);
+      if (read) this.status.refused.noteCorrection({ user, file: name, read });
     } catch (thrown) {
       await this.#bringBack(name, user);
-      const { message } = await this.status.refused.refuse({ user, file: name }, bytes, thrown);
+      const { message } = await this.status.refused.refuse({ user, file: name, read }, bytes, thrown);
       throw new NineError(errnoOf(thrown), `${name} was not saved. ${message}`);
     } finally {
       this.#moving.delete(name);
@@ -244,4 +247,10 @@ export class Editor {
     await saveFile(this.documents, target, file, user, this.settings);
     await this.documents.erase(copy);
   }
+}
+
+/** The `$base` of a text, which is different for each read. It is the first key, and is found in broken JSON too. */
+function readOf(bytes: Uint8Array): string | undefined {
+  return /"\$base": *"(automerge:[^"]+)"/.exec(new TextDecoder().decode(bytes.subarray(0, BASE_BYTES_MAX)))
+    ?.[1];
 }
