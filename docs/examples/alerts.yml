@@ -17,6 +17,14 @@ groups:
         annotations:
           summary: "{{ $labels.id }} on {{ $labels.instance }}: see lux9 status there"
 
+      # Only an admin has this metric. You can leave the rule out if you scrape every node.
+      - alert: Lux9PeerProblem
+        expr: max_over_time(lux9_mesh_peer_problem[5m]) == 1
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.id }} on {{ $labels.peer }}: see lux9 mesh status"
+
       # The rules below warn of what is no failure yet.
       - alert: Lux9BackupSlow
         expr: >

@@ -29,6 +29,7 @@ export const ABILITIES = [
   "settled",
   "guests-read",
   "vault4",
+  "report",
 ] as const;
 
 /**

@@ -23,7 +23,8 @@ import {
 export interface NotifierHost {
   readonly home: string;
   nodeName(): string;
-  problems(known: readonly string[]): Promise<Problems>;
+  /** The reports of other nodes may be `ageMsMax` old. */
+  problems(known: readonly string[], ageMsMax: number): Promise<Problems>;
   log(text: string): void;
 }
 
@@ -36,6 +37,8 @@ const LOOK_MS_MIN = 250;
 const LOOK_MS_MAX = 60_000;
 /** A look that takes longer is itself a problem, as with a disk that hangs. */
 const LOOK_TIMEOUT_MS = 60_000;
+/** An admin asks the members so many times within `afterSeconds`. Each question costs a connection. */
+const REPORTS_A_DELAY = 2;
 const RETRY = { firstMs: 1000, lastMs: 600_000 };
 /** A channel that stays broken keeps only the newest notices. */
 const BROKEN_QUEUE_MAX = 200;
@@ -125,7 +128,7 @@ export class Notifier {
       }
       await pause(lookMs, signal);
       if (signal.aborted) return;
-      const problems = await this.#look();
+      const problems = await this.#look(afterMs / REPORTS_A_DELAY);
       if (signal.aborted) return;
       const { alerts, notices } = nextAlerts(
         this.#state.alerts,
@@ -147,9 +150,9 @@ export class Notifier {
     }
   }
 
-  async #look(): Promise<Problems> {
+  async #look(ageMsMax: number): Promise<Problems> {
     try {
-      this.#looking ??= this.#host.problems(this.#state.alerts.map(({ id }) => id)).finally(() =>
+      this.#looking ??= this.#host.problems(this.#state.alerts.map(({ id }) => id), ageMsMax).finally(() =>
         this.#looking = undefined
       );
       const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(LOOK_TIMEOUT_MS)]);

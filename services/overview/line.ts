@@ -85,6 +85,8 @@ export interface Line {
   readonly isWarning?: boolean;
   /** Of a vault: all vaults of its volume are on the disk of the files. */
   readonly isOnSameDisk?: boolean;
+  /** It reports refused saves, whose texts `dismiss NAME` in `/overview.ctl` deletes. */
+  readonly hasKeptTexts?: boolean;
   /** Another line reports the cause of this one. */
   readonly isConsequence?: boolean;
   readonly isAway?: boolean;

@@ -3,6 +3,7 @@ import type { Health } from "../advice/mod.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import type { Facts } from "./facts.ts";
+import { failuresOf, type NodeVerdict } from "./fleet/node_verdict.ts";
 import { type Line, type Overview, vaultLineName } from "./line.ts";
 import { type Problem, problemsOf } from "./problems.ts";
 
@@ -11,13 +12,18 @@ const loadMesh = (): Promise<typeof import("../../mesh/control/mod.ts")> =>
   import(import.meta.resolve("../../mesh/control/mod.ts"));
 
 /** The contents of `/metrics`: the judgements of the overview, and figures from its facts. */
-export async function nodeMetrics(facts: Facts, { lines }: Overview): Promise<string> {
+export async function nodeMetrics(
+  facts: Facts,
+  { lines }: Overview,
+  nodes: readonly NodeVerdict[] = [],
+): Promise<string> {
   const { folders = [], vaults = [], health, mesh } = facts;
   return [
     ...problemMetrics(problemsOf(lines, facts).present),
     ...folderMetrics(folders, lines),
     ...vaultMetrics(vaults, lines),
     ...health ? [...storageMetrics(health), ...memberMetrics(health)] : [],
+    ...nodes.length > 0 ? fleetMetrics(nodes) : [],
     mesh ? (await loadMesh()).metricsText(mesh) : "",
   ].join("");
 }
@@ -41,6 +47,28 @@ function problemMetrics(all: readonly Problem[]): string[] {
       "lux9_problem",
       "1 for each problem that lux9 status shows.",
       problems.map((one) => [{ id: one.subject ?? one.id, severity: severityOf(one) }, 1]),
+    ),
+  ];
+}
+
+function fleetMetrics(nodes: readonly NodeVerdict[]): string[] {
+  return [
+    gauge(
+      "lux9_mesh_peer_problem",
+      "1 for each problem of another member that fails lux9 mesh status --check.",
+      nodes.flatMap((node) => failuresOf(node).map(({ id }) => [{ peer: node.name, id }, 1] as const)),
+    ),
+    gauge(
+      "lux9_mesh_peer_verdict",
+      "1 for the level of each other member.",
+      nodes.map(({ name, level }) => [{ peer: name, level }, 1]),
+    ),
+    gauge(
+      "lux9_mesh_peer_report_age_seconds",
+      "The age of the member's report.",
+      nodes.flatMap(({ name, ageMs }) =>
+        ageMs === undefined ? [] : [[{ peer: name }, ageMs / 1000] as const]
+      ),
     ),
   ];
 }

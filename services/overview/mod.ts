@@ -4,6 +4,7 @@
  * @module
  */
 export { CopyTracker } from "./copy_tracker.ts";
+export type { NodeVerdict } from "./fleet/node_verdict.ts";
 export { type Line, type Overview, vaultLineName } from "./line.ts";
 export { lineKey, linesOf, passesCheck, unsentStages, type WaitResult } from "./outcomes.ts";
 export type { Problem, Problems } from "./problems.ts";

@@ -7,12 +7,16 @@ import { escapeText } from "../../lib/text/escape.ts";
 import { splitWords } from "../../lib/text/words.ts";
 import type { Config } from "../../node/config/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
+import { AtFirstUse } from "../../node/service/at_first_use.ts";
 import { ownClient } from "../../node/service/own_client.ts";
 import { dataFolder } from "../../node/users/mod.ts";
 import { joinPath } from "../../os/mod.ts";
 import { type Effort, type Health, observe } from "../advice/mod.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { Judgement } from "./line.ts";
+import type { Fleet, FleetHost } from "./fleet/fleet.ts";
+import { type NodeVerdict, withFleetProblems } from "./fleet/node_verdict.ts";
+import { dismiss } from "./kept_texts.ts";
 import { Mutes } from "./mutes.ts";
 import type { Facts } from "./facts.ts";
 import { overviewOf } from "./overview_of.ts";
@@ -23,11 +27,10 @@ import { refill } from "./refill.ts";
 import { serverStates } from "./server_states.ts";
 import { syncedPaths } from "./synced_paths.ts";
 
-interface Host {
+interface Host extends Pick<FleetHost, "mesh" | "version" | "voters"> {
   readonly home: string;
   readonly owner: User;
   serve(duplex: Duplex, who: Listener): void;
-  isInMesh(): boolean;
   places(): Pick<Facts, "volumes" | "unmounted" | "served">;
   servers(): Config["servers"];
   vaults(effort: Effort): Promise<Facts["vaults"]>;
@@ -38,10 +41,23 @@ interface Host {
 
 /** How long a count waits for the folders. */
 const QUICK_MS = 100;
+/** A scrape asks the members again if their reports are this old. */
+const SCRAPED_REPORT_MS = 120_000;
+
+/** A node that is in no mesh loads nothing of one. */
+const loadFleet = (): Promise<typeof import("./fleet/fleet.ts")> =>
+  import(import.meta.resolve("./fleet/fleet.ts"));
 
 /** The contents of `/overview.json`, `/advice` and `/metrics`, and the lines of `/overview.ctl`. The caller checks the access. */
 export class NodeOverview {
   readonly mutes: Mutes;
+  readonly fleet = new AtFirstUse<Fleet>(async () =>
+    new (await loadFleet()).Fleet({
+      ...this.host,
+      problems: (known) => this.#ownProblems(known),
+      muted: () => this.mutes.read(),
+    })
+  );
   #succeeded = new Map<string, string | undefined>();
   #metrics: Promise<string> | undefined;
 
@@ -76,13 +92,22 @@ export class NodeOverview {
 
   /** Scrapes that overlap share one measurement. */
   metrics(): Promise<string> {
-    return this.#metrics ??= this.#facts("passive")
-      .then((facts) => nodeMetrics(facts, overviewOf(facts)))
+    return this.#metrics ??= Promise.all([this.#facts("passive"), this.#watched(SCRAPED_REPORT_MS)])
+      .then(([facts, nodes]) => nodeMetrics(facts, overviewOf(facts), nodes))
       .finally(() => this.#metrics = undefined);
   }
 
+  /** For notifications. An admin also has the problems of the members, from reports that are at most `ageMsMax` old. */
+  async problems(known: readonly string[], ageMsMax: number): Promise<Problems> {
+    return withFleetProblems(...await Promise.all([this.#ownProblems(known), this.#watched(ageMsMax)]));
+  }
+
+  async #watched(ageMsMax: number): Promise<NodeVerdict[]> {
+    return this.host.mesh() ? await (await this.fleet.get()).watched(ageMsMax) : [];
+  }
+
   /** `known` are the ids of earlier problems. Members are dialled only if one of those is about a member that is there. */
-  async problems(known: readonly string[]): Promise<Problems> {
+  async #ownProblems(known: readonly string[]): Promise<Problems> {
     let facts = await this.#facts("passive");
     if (facts.mesh?.members.some(({ name, way }) => way !== "away" && known.includes(`node:${name}`))) {
       facts = {
@@ -105,7 +130,7 @@ export class NodeOverview {
         ? { folders: await within(QUICK_MS, rows) }
         : await this.#holdersOfData(tree, await rows);
       const health = await read("/health.json", () => host.health(effort));
-      const mesh = host.isInMesh() && !isQuick
+      const mesh = host.mesh() && !isQuick
         ? await read("/mesh/status.json", effort === "passive" ? host.passiveMesh : undefined)
         : undefined;
       const vaults = await read("/vaults.json", () => host.vaults(effort));
@@ -135,9 +160,12 @@ export class NodeOverview {
     return { ...places, servers, folders, syncedPaths: await syncedPaths(tree, paths, folders) };
   }
 
-  /** The part of `/folders.ctl` that a token may use: no line makes the node sync another directory of the machine. */
+  /** Dismisses refused saves, and is the part of `/folders.ctl` that a token may use: no line makes the node sync another directory of the machine. */
   command(line: string): Promise<void> {
     const [verb, folder, ...rest] = splitWords(line);
+    if (verb === "dismiss" && folder && rest.length === 0) {
+      return this.#asOwner((tree) => dismiss(tree, folder, this.host.servers()));
+    }
     if (verb === "refill" && folder && rest.length === 0) {
       return this.#asOwner((tree) => refill(tree, folder));
     }
@@ -147,7 +175,7 @@ export class NodeOverview {
     ) {
       throw new NineError(
         "EINVAL",
-        "The lines are: pause, resume or refill FOLDER, and confirm or revert FOLDER COUNT",
+        "The lines are: pause, resume or refill FOLDER, confirm or revert FOLDER COUNT, and dismiss NAME",
       );
     }
     return this.#asOwner(async (tree) => {

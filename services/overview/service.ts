@@ -3,6 +3,7 @@ import { AtFirstUse } from "../../node/service/at_first_use.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import { requireUnscopedOwner } from "../../node/users/mod.ts";
+import { agreed } from "../agreed/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { vaults } from "../vaults/service.ts";
 import { volumes } from "../volumes/service.ts";
@@ -17,7 +18,7 @@ const loadRoutes = (): Promise<typeof import("./routes.ts")> => import(import.me
 /** The verdict of `lux9 status` and of the page, its findings in `/advice`, and `/metrics`. Nothing is loaded or measured until one is read. */
 export const overview = declareService({
   name: "overview",
-  needs: { volumes, mesh, vaults, advice, policyFiles },
+  needs: { volumes, mesh, agreed, vaults, advice, policyFiles },
   paths: {
     advice: { kind: "control" },
     "advice.json": { kind: "control" },
@@ -26,10 +27,11 @@ export const overview = declareService({
     "overview.json": { kind: "control" },
     "overview.ctl": { kind: "control" },
     "routes.json": { kind: "control" },
+    "fleet.json": { kind: "control", givesWay: true },
   },
   home: ["advice.muted"],
-  streams: { routes: /^$/ },
-  start(node, { volumes: { volumes }, mesh, vaults, advice, policyFiles }) {
+  streams: { routes: /^$/, report: /^$/ },
+  start(node, { volumes: { volumes }, mesh, agreed, vaults, advice, policyFiles }) {
     const loaded = new AtFirstUse(async () =>
       new (await load()).NodeOverview({
         home: node.home,
@@ -40,7 +42,9 @@ export const overview = declareService({
         passiveMesh: mesh.passiveStatus,
         health: advice.measure,
         deadDenials: policyFiles.deadDenials,
-        isInMesh: () => mesh.running !== undefined,
+        mesh: () => mesh.running,
+        version: () => String(node.status().version),
+        voters: () => agreed.loaded?.links ? agreed.loaded.voters.voters.map(({ name }) => name) : [],
         servers: () => node.config.servers,
         places: () => ({
           volumes: volumes.names().filter((name) => volumes.served().includes(name)),
@@ -67,10 +71,15 @@ export const overview = declareService({
       if (role === "relay") return duplex.close();
       await (await loadRoutes()).sendRoutes(duplex, mesh.running);
     });
+    mesh.accept("report", async (duplex, { key, only }) => {
+      if (only) return duplex.close();
+      await (await (await loaded.get()).fleet.get()).answer(duplex, key);
+    });
     // So a copy or a search of the tree measures nothing.
     const hidden = { isListed: false, mode: 0o400 };
     return {
-      problems: async (known: readonly string[]) => await (await loaded.get()).problems(known),
+      problems: async (known: readonly string[], ageMsMax: number) =>
+        await (await loaded.get()).problems(known, ageMsMax),
       status: () =>
         node.paths.taken.includes("metrics")
           ? { metrics: "not served, as your own files are mounted at /metrics" }
@@ -99,6 +108,13 @@ export const overview = declareService({
           mode: 0o200,
           splitLines,
           command: async (line, call) => await (await forOwner(call)).command(line),
+        },
+        "fleet.json": {
+          ...hidden,
+          async text(call) {
+            const { fleet } = await forOwner(call);
+            return jsonText({ nodes: mesh.running ? await (await fleet.get()).verdicts() : [] });
+          },
         },
         "routes.json": {
           ...hidden,

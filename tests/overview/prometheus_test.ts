@@ -36,14 +36,19 @@ Deno.test(name, { ignore: !skipUnless(name, PROMETHEUS) }, () =>
 
     let isStrained = true;
     await using staged = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async () =>
-      new Response(await nodeMetrics(stagedFacts(isStrained), overviewOf(stagedFacts(isStrained)))));
+      new Response(
+        await nodeMetrics(stagedFacts(isStrained), overviewOf(stagedFacts(isStrained)), [{
+          name: "nas",
+          level: isStrained ? "attention" : "ok",
+          problems: [],
+        }]),
+      ));
     const stagedAddress = `127.0.0.1:${staged.addr.port}`;
     await using prometheus = await startPrometheus(folder, [address, stagedAddress], token);
-    const has = (query: string) =>
-      until(query, () => prometheus.finds(query), 60_000);
+    const has = (query: string) => until(query, () => prometheus.finds(query), 60_000);
     const firing = (labels: string) => `ALERTS{alertstate="firing",${labels}}`;
 
-    for (const alert of ["Lux9BackupSlow", "Lux9DiskLow", "Lux9QuorumAtRisk"]) {
+    for (const alert of ["Lux9BackupSlow", "Lux9DiskLow", "Lux9QuorumAtRisk", "Lux9PeerProblem"]) {
       await has(firing(`alertname="${alert}",instance="${stagedAddress}"`));
     }
     isStrained = false;
@@ -83,7 +88,7 @@ async function startPrometheus(folder: string, targets: string[], credentials: s
   const rules = await Deno.readTextFile(`${ROOT}docs/examples/alerts.yml`);
   await Deno.writeTextFile(
     `${folder}/alerts.yml`,
-    rules.replace(/for: \d+[mh]/g, "for: 0s").replace("[5m]", "[5s]"),
+    rules.replace(/for: \d+[mh]/g, "for: 0s").replaceAll("[5m]", "[5s]"),
   );
   await Deno.writeTextFile(
     `${folder}/prometheus.yml`,

@@ -23,6 +23,7 @@ export type Tour =
   | "sessions"
   | "daily files"
   | "the overview"
+  | "verdicts"
   | "history"
   | "photos"
   | "own folders"

@@ -24,7 +24,7 @@ export function testTour(tour: Tour, sizes: readonly string[] = ["desktop", "pho
   for (const size of sizes) {
     browserTest(`the page on a ${size}: ${tour}`, async (t) => {
       await using first = await HttpRig.start({ demo: true, yaml });
-      await using second = tour === "basics" || tour === "the overview"
+      await using second = tour === "basics" || tour === "the overview" || tour === "verdicts"
         ? await HttpRig.start({ yaml })
         : undefined;
       const { visit } = await import(new URL("visit.ts", FOLDER).href);

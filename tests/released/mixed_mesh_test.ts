@@ -31,6 +31,15 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
   await last.run("join", (await today.run("invite")).trim(), "--name", "last");
   const pairs = [[today, last], [last, today]];
 
+  await test.step("it has no verdict, fails no check, and is not troubled by one", async () => {
+    await until("it is there", async () => await today.wayTo("last") === "direct", WAIT_MS);
+    assert.match(await today.run("mesh", "status", "--check"), /^\? last +unknown/m);
+    await last.run("status", "--check");
+    assert.doesNotMatch(await last.run("cat", "/log/errors"), /report/);
+    const withNewCommand = ["--home", last.home, "mesh", "status"];
+    assert.match(await mustRun(LAUNCHER, withNewCommand), /this node is last/);
+  });
+
   await test.step("each makes a first copy of the others' volumes", async () => {
     for (const sharer of lab.nodes) {
       await sharer.run("volume", "create", sharer.name);

@@ -2,26 +2,58 @@ import type { Command } from "../../base/command_line/command.ts";
 import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { transferRows } from "../transfer_rows.ts";
 import { volumeRow } from "../volume_row.ts";
+import { awaitVerdicts, readVerdicts, verdictRow } from "../verdict_rows.ts";
+import { Exit } from "../../base/exit.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import type { NodeVerdict } from "../../../services/overview/mod.ts";
 import { withMesh } from "../with_mesh.ts";
 import { print, printJson, table, visible } from "../../base/output.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../../base/connect.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../../base/connect.ts";
 import { unattestedText } from "../attestation_lines.ts";
 import { peerRow } from "../peer_row.ts";
 import type { MeshStatus } from "../../../services/mesh/mod.ts";
 
 export function defineStatus(command: Command): void {
   withConnectOptions(command)
+    .option("--check", "only show the verdicts; exit with 1 if a node needs attention")
     .option("--json", "as JSON")
-    .details("\nExamples:\n  lux9 mesh status\n  lux9 mesh status --json | jq .members")
+    .details(`
+--check fails if a node reports a problem, or if a voter or a deployed host
+has been away for 30 s. Any other node may be off.
+
+Examples:
+  lux9 mesh status
+  lux9 mesh status --check
+  lux9 mesh status --json | jq .members`)
     .action(status);
 }
 
-async function status({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
+async function status(
+  { json, check, ...options }: ConnectAndJsonOptions & { check?: boolean },
+): Promise<void> {
+  if (check) {
+    // A node that runs only for this command would hide that the real one is down.
+    await using tree = await connectToNode(options);
+    return await checkMesh(tree, json);
+  }
   await withMesh(options, async (tree) => {
-    const found = await meshStatusOf(tree);
-    if (json) return printJson(found);
-    for (const line of statusLines(found)) print(line);
+    const [found, verdicts] = await Promise.all([meshStatusOf(tree), readVerdicts(tree)]);
+    if (json) return printJson({ ...found, verdicts });
+    for (const line of statusLines(found, verdicts)) print(line);
   });
+}
+
+async function checkMesh(tree: Tree, json?: boolean): Promise<void> {
+  const [found, verdicts] = await Promise.all([meshStatusOf(tree), awaitVerdicts(tree)]);
+  if (json) printJson({ ...found, verdicts });
+  else for (const line of table(verdicts.map(verdictRow))) print(line);
+  const failing = verdicts.filter(({ level }) => level === "attention").map(({ name }) => name);
+  if (failing.length > 0) {
+    throw new Exit(
+      "failed",
+      visible(`${failing.join(", ")} ${failing.length === 1 ? "needs" : "need"} attention`),
+    );
+  }
 }
 
 function statusLines(
@@ -40,6 +72,7 @@ function statusLines(
     upnp,
     removed = [],
   }: MeshStatus,
+  verdicts: readonly NodeVerdict[],
 ): string[] {
   const others = members.filter(({ way }) => way !== "self");
   const transfers = volumes.flatMap(transferRows);
@@ -59,6 +92,7 @@ function statusLines(
     ...removed.filter(({ isReversible }) => isReversible).map(({ name }) =>
       `The revocation of ${name} is not final yet: lux9 mesh revoke ${name} --recovery confirms it`
     ),
+    ...verdicts.length > 1 ? ["", ...table(verdicts.map(verdictRow))] : [],
     "",
     ...volumes.length === 0
       ? ["No shared volumes: lux9 share VOLUME shares one"]

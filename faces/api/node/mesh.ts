@@ -118,7 +118,24 @@ const REVOKE = createRoute({
   responses: { 204: { description: "It is removed" } },
 });
 
+const FORGET = createRoute({
+  method: "delete",
+  path: "/api/v1/mesh",
+  operationId: "forgetMesh",
+  tags,
+  summary: "Forget a mesh that has removed this node",
+  responses: { 204: { description: "The node is in no mesh, and keeps its files" } },
+});
+
 export function meshRoutes(api: Api, node: FaceNode): void {
+  api.openapi(FORGET, async (c) => {
+    const { tree } = c.env.caller.files;
+    if ((await statusOf(tree)).state !== "removed") {
+      throw new NineError("EINVAL", "This node is still a member: lux9 mesh leave takes it out of its mesh");
+    }
+    await order(tree, ["mesh", "leave"], "/ctl");
+    return c.body(null, 204);
+  });
   api.openapi(STATUS, async (c) => c.json(await statusOf(c.env.caller.files.tree), 200));
   api.openapi(INVITE, async (c) => {
     const { tree } = c.env.caller.files;

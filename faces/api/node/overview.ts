@@ -39,6 +39,22 @@ const Routes = z.object({
 })
   .openapi("MeshRoutes");
 
+const Verdict = z.object({
+  name: text,
+  level: z.enum(["attention", "warning", "unknown", "away", "ok"]),
+  version: text.optional(),
+  ageMs: z.number().optional().describe("The age of its report"),
+  problems: z.array(z.object({ id: text, text, isWarning: z.boolean() })).describe(
+    "Of other nodes, only on an admin",
+  ),
+  leftOut: z.int().optional().describe("The number of further problems"),
+}).openapi("NodeVerdict");
+const Verdicts = z.object({ nodes: z.array(Verdict) }).openapi("MeshVerdicts");
+
+const Dismissal = z.strictObject({
+  name: text.min(1).max(4096).describe("The name of a line with hasKeptTexts"),
+}).openapi("Dismissal");
+
 const READ = createRoute({
   method: "get",
   path: "/api/v1/overview",
@@ -67,7 +83,35 @@ const ROUTES = createRoute({
   responses: { 200: json(Routes, "The nodes that have answered") },
 });
 
+const VERDICTS = createRoute({
+  method: "get",
+  path: "/api/v1/mesh/verdicts",
+  operationId: "meshVerdicts",
+  tags: ["mesh"],
+  summary: "Ask each node whether it needs attention; for the owner only",
+  responses: { 200: json(Verdicts, "As verdicts in lux9 mesh status --json") },
+});
+
+const DISMISS = createRoute({
+  method: "post",
+  path: "/api/v1/overview/dismiss",
+  operationId: "dismissRefusedSaves",
+  tags,
+  summary: "Delete the kept texts of refused saves, which ends their warning",
+  request: { body: jsonBody(Dismissal) },
+  responses: { 204: { description: "It is done" } },
+});
+
 export function overviewRoutes(api: Api): void {
+  api.openapi(
+    VERDICTS,
+    async (c) =>
+      c.json(Verdicts.parse(JSON.parse(await c.env.caller.files.tree.readText("/fleet.json"))), 200),
+  );
+  api.openapi(DISMISS, async (c) => {
+    await order(c.env.caller.files.tree, ["dismiss", c.req.valid("json").name], "/overview.ctl");
+    return c.body(null, 204);
+  });
   api.openapi(READ, async (c) => {
     const { home, ...read } = JSON.parse(await c.env.caller.files.tree.readText("/overview.json"));
     const overview = Overview.parse(read);

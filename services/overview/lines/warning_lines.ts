@@ -27,11 +27,15 @@ export function warningLines({ status, checked, health, folders = [] }: Facts): 
     const command = `${commandOf("volume", "retention", name)} --size SIZE # a larger limit keeps more`;
     lines.push({ ...warning, name: `history of ${name}`, text: shortenedText(historyShortened), command });
   }
-  if (status?.serverNotice) lines.push({ ...warning, name: "documents", text: status.serverNotice });
-  if (status?.kvNotice) lines.push({ ...warning, name: "kv", text: status.kvNotice });
+  for (const [name, text] of Object.entries({ documents: status?.serverNotice, kv: status?.kvNotice })) {
+    // A server's notice is one text, which may be only about conflicts.
+    if (text) {
+      lines.push({ ...warning, name, text, ...text.includes(" was not saved. ") && { hasKeptTexts: true } });
+    }
+  }
   for (const { file, path, text } of status?.refusedSaves ?? []) {
     const command = `${commandOf("cat", path)} # removing that file ends this warning`;
-    lines.push({ ...warning, name: file, text, command });
+    lines.push({ ...warning, name: file, text, command, hasKeptTexts: true });
   }
   const undone = status?.agreedConflicts?.filter(({ isOwn }) => isOwn) ?? [];
   if (undone.length > 0) {

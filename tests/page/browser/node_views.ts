@@ -20,6 +20,7 @@ export async function servers(me: Person): Promise<void> {
   assert.equal(await state(), "stopped");
   await me.press("Start kv");
   await me.sees("running", card);
+  await me.sees("0 restarts", card);
   await me.press("Log kv");
   await me.sees(/running/, me.page.getByRole("dialog"));
   await me.check("log");
@@ -36,13 +37,34 @@ export async function advice(me: Person): Promise<void> {
     });
   await me.goTo("Advice");
   await me.find("heading", summary).waitFor();
-  await me.sees(remedy.command.replace(/ --home .*/, ""));
+  await me.sees(remedy.command);
   await counted(findings.length).waitFor();
   await me.check("advice");
   await me.press("Mute only-copy:data");
   await counted(findings.length - 1).waitFor();
   await me.press("Unmute only-copy:data");
   await me.find("heading", summary).waitFor();
+}
+
+/** It follows `editingDocuments`, which has corrected a refused save. */
+export async function refusedSaves(me: Person): Promise<void> {
+  const { page, lab } = me;
+  const refusals = page.getByText(/was not saved/);
+  await me.open("overview", "");
+  await me.sees(/needs? attention/);
+  assert.equal(await refusals.count(), 0);
+  for (const text of ["{", "{{"]) {
+    await assert.rejects(lab.put("/docs/edit/todo.json", text));
+    await assert.rejects(lab.put("/policies/typo.yaml", text));
+  }
+  await me.find("button", "Dismiss documents").waitFor();
+  await me.check("refused-saves");
+  for (const name of ["documents", "/policies/typo.yaml"]) {
+    await me.press(`Dismiss ${name}`);
+    await me.press("Delete them");
+    await me.find("button", `Dismiss ${name}`).waitFor({ state: "detached" });
+  }
+  assert.equal(await refusals.count(), 0);
 }
 
 export async function asking(me: Person): Promise<void> {

@@ -23,6 +23,10 @@ export async function overview(me: Person): Promise<void> {
   );
   await page.goto(lab.url);
   await me.sees("All is in sync and backed up");
+  const vaults = me.find("region", "Vaults");
+  await vaults.getByText("same disk", { exact: true }).waitFor();
+  assert.equal(await vaults.getByText("fine", { exact: true }).count(), 0);
+  await me.sees(/^lux9 vault add data DIR --home \S+ # DIR/);
   await me.check("overview");
 
   async function refused(order: object): Promise<void> {
@@ -42,7 +46,10 @@ export async function overview(me: Person): Promise<void> {
   for (const token of [await lab.newToken("/:write"), await lab.newToken("/:write", "nobody")]) {
     const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
     for (
-      const [route, body] of [["overview"], ["mesh/routes"], [
+      const [route, body] of [["overview"], ["mesh/routes"], ["mesh/verdicts"], [
+        "overview/dismiss",
+        '{"name": "kv"}',
+      ], [
         "overview/folder",
         JSON.stringify({ folder, action: "pause" }),
       ]]
@@ -58,6 +65,11 @@ export async function overview(me: Person): Promise<void> {
 
   await me.press(`Pause ${folder}`);
   await me.sees(/needs? attention/);
+  await me.goTo("Advice");
+  await me.find("heading", `Folder ${folder}: paused`).waitFor();
+  await me.find("heading", /has no backup on another disk/).waitFor();
+  await me.sees(/^lux9 folder resume \S+ --home \S+$/);
+  await me.follow("Overview");
   for (const flag of ["--check", "--wait"]) await assert.rejects(lab.lux9("status", flag));
   Deno.removeSync(`${folder}/old`, { recursive: true });
   await me.press(`Resume ${folder}`);
@@ -115,4 +127,42 @@ export async function overview(me: Person): Promise<void> {
   assert.equal(await lab.read("/data/late.txt", "second"), "late");
   await lab.stop();
   await me.sees(/^Unknown: /);
+}
+
+export async function verdictsAndRevocation(me: Person): Promise<void> {
+  const { page, lab } = me;
+  using scratch = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
+  const folder = `${scratch.path}/<img src=x>`;
+  Deno.mkdirSync(folder);
+  await lab.lux9("mesh", "init", "home", "--name", "desk");
+  await lab.second("join", /lux9a\w+/.exec(await lab.lux9("invite"))![0], "--name", "laptop");
+  await lab.second("folder", "add", folder, "/data/marked");
+  await lab.second("folder", "pause", folder);
+  await me.goTo("Mesh");
+  const laptop = me.find("region", "laptop");
+  await me.sees(`folder ${folder}: paused`, laptop);
+  await me.sees("needs attention", laptop);
+  await me.sees(/^Version \d.* reported \d+ seconds? ago$/, laptop);
+  await me.check("verdicts");
+  await lab.second("folder", "rm", folder);
+  await me.sees("no problems", laptop);
+
+  const forget = () => fetch("/api/v1/mesh", { method: "DELETE" }).then(({ status }) => status);
+  assert.equal(await page.evaluate(forget), 400, "a member cannot forget its mesh");
+  await lab.lux9("mesh", "role", "laptop", "admin");
+  await until(
+    "the laptop is an admin",
+    async () => /laptop, admin/.test(await lab.second("mesh", "status")),
+    30_000,
+  );
+  await lab.second("mesh", "revoke", "desk");
+  await me.sees("This node was removed from the mesh");
+  await me.find("button", "Create a mesh").waitFor();
+  await me.check("revoked");
+  await me.press("Join a mesh");
+  await me.press("Forget it");
+  await me.find("textbox", "Invitation").fill(/lux9a\w+/.exec(await lab.second("invite"))![0]);
+  await me.find("textbox", "Name of this machine").fill("study");
+  await me.press("Join mesh");
+  await me.sees("Joined the mesh home as study");
 }

@@ -25,8 +25,8 @@ import {
 } from "./daily_files.ts";
 import { editingDocuments } from "./documents.ts";
 import { droppingAVersion, findingDamage, gettingBack, mergingEdits } from "./history.ts";
-import { advice, asking, servers } from "./node_views.ts";
-import { overview } from "./overview.ts";
+import { advice, asking, refusedSaves, servers } from "./node_views.ts";
+import { overview, verdictsAndRevocation } from "./overview.ts";
 import { ownFolders } from "./own_folders.ts";
 import { Person } from "./person.ts";
 import { ALBUM, makeAlbum, photos, scrollThrough } from "./photos.ts";
@@ -50,10 +50,11 @@ const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>
   sessions: () => [offline, scopedToken],
   "daily files": () => [sorting, selecting, zipping, skippingUploads, longNames, sharing, searchingContents],
   "the overview": () => [overview],
+  verdicts: () => [verdictsAndRevocation],
   "own folders": () => [ownFolders],
   history: () => [gettingBack, droppingAVersion, mergingEdits, findingDamage],
   photos: () => [photos],
-  "servers, advice and ask": () => [servers, advice, asking, editingDocuments],
+  "servers, advice and ask": () => [servers, advice, asking, editingDocuments, refusedSaves],
   "a pinned folder":
     () => [pinning, computingOffline, editingOffline, comingBack, silentNode, anotherUser, refusedEdit],
 };

@@ -9,6 +9,8 @@ export interface Line {
   readonly succeeded?: string;
   readonly scannedAt?: string;
   readonly isWarning?: boolean;
+  readonly isOnSameDisk?: boolean;
+  readonly hasKeptTexts?: boolean;
   readonly data?: string;
   readonly awaySince?: string;
   readonly progress?: { readonly bytes: number; readonly bytesAll?: number };

@@ -8,7 +8,8 @@ import { button, copyable, empty, heading } from "../parts/controls.ts";
 import { formButton } from "../setup/links.ts";
 
 const POLL_MS = 10_000;
-const ONLY_COPY = "only-copy:";
+/** The findings that another backup of a volume ends. */
+const NEEDS_BACKUP = /^(?:only-copy|same-disk):(.+)$/;
 
 export const view: View = async ({ signal }) => {
   const body = div("stack");
@@ -43,6 +44,7 @@ export const view: View = async ({ signal }) => {
 
   function card(finding: Finding): Child {
     const { id, severity, summary, evidence, rule, remedy: { command, effect, on } } = finding;
+    const volume = NEEDS_BACKUP.exec(id)?.[1];
     return h(
       "section",
       { class: "card padded stack" },
@@ -51,10 +53,11 @@ export const view: View = async ({ signal }) => {
         span(severity === "urgent" ? "tag removed" : "tag", severity),
         h("h2", { class: "grow" }, visible(summary)),
       ),
-      h("ul", { class: "evidence" }, evidence.map((line) => h("li", {}, visible(line)))),
+      evidence.length > 0 &&
+        h("ul", { class: "evidence" }, evidence.map((line) => h("li", {}, visible(line)))),
       h("p", {}, on && h("strong", {}, `On ${visible(on)}: `), visible(effect)),
       copyable(command),
-      id.startsWith(ONLY_COPY) && div("row", formButton("backup", id.slice(ONLY_COPY.length))),
+      volume && div("row", formButton("backup", volume)),
       div("row spread", span("muted", visible(rule)), muteButton(finding, true)),
     );
   }

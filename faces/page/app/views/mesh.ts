@@ -7,9 +7,25 @@ import { button, copyable, empty, field, heading, toast } from "../parts/control
 import { dialog } from "../parts/dialog.ts";
 import { icon } from "../parts/icon.ts";
 import { meshDrawing, type NodeRoutes } from "../parts/mesh_drawing.ts";
-import { formButton } from "../setup/links.ts";
+import { FORM_NAMES, formButton, formLink } from "../setup/links.ts";
 
 const ROUTES_MS = 15_000;
+const VERDICTS_MS = 10_000;
+const VERDICT_TAGS = {
+  attention: ["attention", "needs attention"],
+  warning: ["unknown", "warning"],
+  unknown: ["unknown", "state unknown"],
+  ok: ["ok", "no problems"],
+};
+
+interface Verdict {
+  readonly name: string;
+  readonly level: keyof typeof VERDICT_TAGS | "away";
+  readonly version?: string;
+  readonly ageMs?: number;
+  readonly problems: readonly { readonly text: string }[];
+  readonly leftOut?: number;
+}
 
 interface Member {
   readonly name: string;
@@ -71,18 +87,25 @@ export const view: View = async ({ isOwner, signal }) => {
   }
   const body = div("stack");
   let others: NodeRoutes[] = [];
+  let verdicts: Verdict[] = [];
   function show(mesh: Mesh): void {
     const next = div(
       "stack",
       mesh.state !== "running" && div(
         "banner",
-        mesh.state === "paused"
-          ? "This node is paused: lux9 mesh resume connects it again."
-          : "This node was removed from the mesh.",
+        mesh.state === "paused" ? "This node is paused: lux9 mesh resume connects it again." : [
+          h("p", {}, "This node was removed from the mesh. It keeps its files."),
+          isOwner && div("row", startOver("join", mesh), startOver("create", mesh)),
+        ],
       ),
       isOwner && mesh.volumes.filter(({ access, here }) => access && !here).map(offer),
       mesh.members.length > 1 && meshDrawing(mesh.members, others),
-      div("members", mesh.members.map((member) => card(member, mesh, refresh))),
+      div(
+        "members",
+        mesh.members.map((member) =>
+          card(member, mesh, verdicts.find(({ name }) => name === member.name), refresh)
+        ),
+      ),
     );
     // A dialog returns the focus to the button that opened it.
     if (next.textContent !== body.textContent && !document.querySelector("dialog")) fill(body, next);
@@ -97,17 +120,43 @@ export const view: View = async ({ isOwner, signal }) => {
     );
     await refresh();
   }
-  if (isOwner) askRoutes().then(() => poll(signal, askRoutes, ROUTES_MS));
+  async function askVerdicts(): Promise<void> {
+    // Old verdicts would pass for current ones.
+    verdicts = await request(apiUrl("mesh/verdicts"), { signal }).then((answer) => answer.json()).then(
+      ({ nodes }) => nodes,
+      () => [],
+    );
+    await refresh();
+  }
+  if (isOwner) {
+    askRoutes().then(() => poll(signal, askRoutes, ROUTES_MS));
+    askVerdicts().then(() => poll(signal, askVerdicts, VERDICTS_MS));
+  }
+  const isMember = first.state !== "removed";
   return [
     heading(
       first.mesh,
       "Mesh",
-      isOwner && ["admin", "member"].includes(first.role) && formButton("share"),
-      first.role === "admin" && button([icon("add"), "Invite a node"], () => invite(first), "primary"),
+      isOwner && isMember && ["admin", "member"].includes(first.role) && formButton("share"),
+      isMember && first.role === "admin" &&
+        button([icon("add"), "Invite a node"], () => invite(first), "primary"),
     ),
     body,
   ];
 };
+
+/** A node is in one mesh at most, so a removed one first forgets the old mesh. */
+function startOver(form: "join" | "create", { mesh }: Mesh): HTMLElement {
+  return button(FORM_NAMES[form].title, () =>
+    dialog(`Forget the mesh ${visible(mesh)}?`, [
+      h("p", {}, "This node keeps its files. It takes a new invitation to join that mesh again."),
+    ], {
+      async "Forget it"() {
+        await request(apiUrl("mesh"), { method: "DELETE" });
+        location.hash = formLink(form);
+      },
+    }));
+}
 
 function offer({ name, sharer }: Volume): HTMLElement {
   return div(
@@ -117,7 +166,7 @@ function offer({ name, sharer }: Volume): HTMLElement {
   );
 }
 
-function card(member: Member, mesh: Mesh, refresh: () => unknown): HTMLElement {
+function card(member: Member, mesh: Mesh, verdict: Verdict | undefined, refresh: () => unknown): HTMLElement {
   const { name, role, way, address, latencyMs, since, trouble } = member;
   const route = way === "direct" && address?.startsWith("udp!") ? "direct through NAT" : way;
   const how = way === "away"
@@ -136,13 +185,28 @@ function card(member: Member, mesh: Mesh, refresh: () => unknown): HTMLElement {
       ),
     ),
     span("muted", [role, how].filter(Boolean).join(" · ")),
+    verdict && verdictText(verdict),
     trouble && h("p", { class: way === "away" ? "muted" : "failure" }, trouble),
     mesh.volumes.filter(({ holders }) => holders.includes(name)).map((volume) =>
       div("copy", h("strong", {}, visible(volume.name)), " ", copyText(volume, member))
     ),
-    mesh.role === "admin" && way !== "self" &&
+    mesh.role === "admin" && mesh.state !== "removed" && way !== "self" &&
       div("row end last", button(`Revoke ${visible(name)}`, () => revoke(name).then(refresh))),
   );
+}
+
+function verdictText({ level, version, ageMs, problems: [first, ...others], leftOut = 0 }: Verdict): Child {
+  if (level === "away") return undefined;
+  const [style, words] = VERDICT_TAGS[level];
+  const more = others.length + leftOut;
+  const details = [
+    version && `Version ${visible(version)}`,
+    ageMs !== undefined && `reported ${plural(Math.round(ageMs / 1000), "second")} ago`,
+  ];
+  return [
+    div("row", span(`tag ${style}`, words), span("muted", details.filter(Boolean).join(" · "))),
+    first && h("p", {}, visible(first.text), more > 0 && ` (and ${more} more)`),
+  ];
 }
 
 function copyText({ here }: Volume, { name, way }: Member): Child {

@@ -91,7 +91,7 @@ function row(line: Line, refresh: () => Promise<void>): Child {
     div(
       "grow",
       h("strong", {}, path ? h("a", { href: link("files", path) }, visible(name)) : visible(name)),
-      hasTag && [" ", line.isWarning ? span("tag unknown", "warning") : span(`tag ${level}`, TAGS[level])],
+      hasTag && [" ", tagOf(line)],
       h("p", {}, visible(folder?.isContinuing || folder?.oldFiles ? withoutCommands(text) : text)),
       progress &&
         h("progress", {
@@ -112,11 +112,33 @@ function row(line: Line, refresh: () => Promise<void>): Child {
     ),
     folder && div("row", folderActions(line, folder, refresh)),
     needsVault && formButton("backup", name),
+    line.hasKeptTexts && dismissButton(line, refresh),
     kind === "conflicts"
       ? linkButton("conflicts", "Resolve", link("conflicts"))
       : (level === "attention" || kind === "backup" || kind === "check") && !hasButton && command &&
         copyable(command),
   );
+}
+
+function tagOf({ level, isWarning, isOnSameDisk }: Line): Child {
+  if (isWarning) return span("tag unknown", "warning");
+  return level === "ok" && isOnSameDisk
+    ? span("tag unknown", "same disk")
+    : span(`tag ${level}`, TAGS[level]);
+}
+
+function dismissButton({ name }: Line, refresh: () => Promise<void>): Child {
+  const ask = () =>
+    dialog("Delete the texts that were not saved?", [
+      h(
+        "p",
+        {},
+        "The node has kept them in case you need them. Deleting them ends this warning, and cannot be undone.",
+      ),
+    ], { "Delete them": () => post("overview/dismiss", { name }) });
+  return Object.assign(button("Dismiss", () => ask().finally(refresh)), {
+    ariaLabel: `Dismiss ${visible(name)}`,
+  });
 }
 
 /** The folder of the tree that a line is about. */
