@@ -1,5 +1,5 @@
-# sh hosts.sh FOLDER CHECKOUT, as root in mount, network and process namespaces of its own.
-# Makes four hosts, each with an sshd and an ordinary user. Then runs the scripts that its input names, one a line.
+# sh hosts.sh FOLDER CHECKOUT [USER@HOST], as root in mount, network and process namespaces of its own.
+# Makes four hosts and the given one, each with an sshd and an ordinary user. Then runs the scripts that its input names, one a line.
 # The scripts run on a laptop behind a NAT, which `ip netns exec router nft flush ruleset` removes. The laptop reaches nas only by
 # the jump host vps, and no other sshd forwards ports.
 set -e
@@ -31,7 +31,7 @@ table ip home {
 END
 printf 'Host nas\nProxyJump cat@vps\n' >.ssh/config
 n=1
-for login in ann@pi bob@nas cat@vps dan@box; do
+for login in ann@pi bob@nas cat@vps dan@box $3; do
     user=${login%@*} host=${login#*@} n=$((n + 1))
     echo "$user:*:200$n:200$n::$1/$user:/bin/sh" >>passwd
     install -D .ssh/id_ed25519.pub $user/.ssh/authorized_keys

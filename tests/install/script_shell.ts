@@ -2,6 +2,8 @@ import { ROOT } from "../docs/page.ts";
 import { which } from "../interop/command.ts";
 
 export interface ScriptShell extends AsyncDisposable {
+  /** Of a process in its network namespace. */
+  readonly pid: number;
   run(script: string): Promise<{ exit: number; printed: string }>;
 }
 
@@ -27,6 +29,7 @@ export function scriptShell(name: string, folder: string, ...more: string[]): Sc
   const scripts = child.stdin.getWriter();
   const codes = child.stdout.getReader();
   return {
+    pid: child.pid,
     async run(script) {
       Deno.writeTextFileSync(`${folder}/script`, `${script}\n`);
       await scripts.write(new TextEncoder().encode("script\n"));
