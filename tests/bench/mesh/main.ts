@@ -1,7 +1,7 @@
 /**
  * Nodes of a mesh next to syncthing and automerge-repo, on two hosts of their own:
  *
- *     deno task bench-mesh [--only change|rest|files|large|folder-change|folder-files|folder-photos|folder-large|folder-link[-100|-300]|folder-far|reads|nodes] [--rounds N]
+ *     deno task bench-mesh [--only change|rest|files|large|folder-change|folder-files|folder-photos|folder-large|folder-link[-100|-300]|folder-far|reads|nodes|verdicts] [--rounds N]
  *                          [--changes N] [--files N] [--folder-files N] [--megabytes N] [--nodes 5,20,50] [--bulk MEGABYTES]
  *                          [--syncthing-fsync] [--rest SECONDS]
  *
@@ -19,7 +19,7 @@ import { AutomergeRepo } from "./automerge_repo.ts";
 import { foldersInStep } from "./folders.ts";
 import { Lux9 } from "./lux9.ts";
 import { readsOfOthers } from "./reads.ts";
-import { costOfSizes } from "./sizes.ts";
+import { costOfSizes, costOfVerdicts } from "./sizes.ts";
 import { HOSTS, makeFiles, pause, type Subject } from "./subject.ts";
 import { Syncthing } from "./syncthing.ts";
 
@@ -163,6 +163,7 @@ if ("nodes".startsWith(values.only)) {
   alone.push(costs.table);
   isMet &&= costs.isMet;
 }
+if (values.only === "verdicts") alone.push(await costOfVerdicts(Number(values.nodes.split(",").at(-1))));
 const note =
   `${cpuName()}. Medians of ${rounds} interleaved rounds, in brackets the fastest and the slowest; of changes, p50 and p99. ` +
   `The load average at the end was ${Deno.loadavg()[0].toFixed(1)}.`;

@@ -99,6 +99,46 @@ export async function costOfSizes(
   return { table: table(head, rows), isMet: !verdicts.includes(false) };
 }
 
+/** What it costs that an admin watches the verdicts of all nodes, next to the same mesh before anybody has asked. */
+export async function costOfVerdicts(size: number): Promise<string> {
+  Deno.env.set("LUX9_REST_MS", `${WORKER_REST_MS}`);
+  await using lab = await Lab.meshed(["node0", "node1"], { launcher: await bundledLauncher() });
+  await grow(lab, size);
+  const { nodes, network } = lab;
+  const received = () => Promise.all(nodes.map(({ host }) => network.receivedBytes(host)));
+  async function phase(what: string, act: () => Promise<unknown>): Promise<string[]> {
+    const before = await received();
+    await Promise.all([act(), pause(REST_MS)]);
+    const kilobytes = (await received()).map((bytes, i) => (bytes - before[i]) / 1000);
+    const cells = [kilobytes, nodes.map(megabytesOf)].flatMap((
+      [admin, ...others],
+    ) => [admin, median(others)]);
+    const row = [what, ...cells.map((value) => value.toFixed(0))];
+    console.error(row.join(" | "));
+    return row;
+  }
+  async function ask(): Promise<void> {
+    const verdicts = JSON.parse(await nodes[0].run("cat", "/fleet.json")).nodes;
+    console.error(
+      `${verdicts.filter((one: { ageMs?: number }) => one.ageMs !== undefined).length} have answered in time`,
+    );
+  }
+  const rest = () => Promise.resolve();
+  await pause(REST_MS);
+  return table([
+    `${REST_MS / 1000} s`,
+    "admin, kB received",
+    "member, kB received",
+    "admin, MB",
+    "member, MB",
+  ], [
+    await phase("at rest", rest),
+    await phase("with the first round of verdicts", ask),
+    await phase("with another round", ask),
+    await phase("at rest again", rest),
+  ]);
+}
+
 /** Each arrival costs all running nodes some time, and they share one machine. So they are set up alone. */
 async function grow(lab: Lab, size: number): Promise<void> {
   const invitation = (await lab.nodes[0].run("invite", "--uses", "1000")).trim();
