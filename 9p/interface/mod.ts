@@ -9,7 +9,8 @@ export { formatIdentity, IDENTITY_XATTR, isRelayedFileSystem, machineIdentity } 
 export { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "../name_bytes.ts";
 export { NOBODY } from "../principal.ts";
 export { canWrite, O, pathOfText, Qt, S } from "../qid.ts";
-export { plainAttr, then } from "../server/file_server.ts";
+export { plainAttr, plainStatfs, primaryGroup, then } from "../server/file_server.ts";
+export { checkName } from "../server/dialects/names.ts";
 export { FLOCK_OWNER } from "../server/locks/holder.ts";
 export { LockTable, LockType } from "../server/locks/lock_table.ts";
 export { qidType } from "../server/modes.ts";

@@ -1,4 +1,5 @@
-import { type Attr, type Principal, type Qid, qidType, Qt, S, type Timestamp } from "../mod.ts";
+import { qidType, Qt, S } from "../interface/mod.ts";
+import type { Attr, Principal, Qid, Timestamp } from "../mod.ts";
 import { Bytes } from "./bytes.ts";
 import { Directory } from "./directory.ts";
 import type { Space } from "./space.ts";

@@ -1,26 +1,12 @@
-import {
-  answerSeek,
-  type Change,
-  checkListable,
-  type Created,
-  type Creation,
-  type FileServer,
-  NineError,
-  O,
-  plainStatfs,
-  primaryGroup,
-  type Principal,
-  S,
-  type StatFs,
-  type Timestamp,
-} from "../mod.ts";
+import { answerSeek, checkListable, NineError, O, plainStatfs, primaryGroup, S } from "../interface/mod.ts";
+import type { Change, Created, Creation, FileServer, Principal, StatFs, Timestamp } from "../mod.ts";
 import { checkRootAname } from "../../lib/aname.ts";
 import { withoutSetid } from "../../lib/without_setid.ts";
 import { Inode } from "./inode.ts";
 import { wallTime } from "../../lib/time/wall_clock.ts";
 import { Dentry, isWithin } from "./dentry.ts";
 import { bytesOfAttribute, bytesOfName, bytesOfText, INODE_BYTES, Space } from "./space.ts";
-import { STORED_PATH_MIN } from "../client_only.ts";
+import { STORED_PATH_MIN } from "../looks_computed.ts";
 
 export interface MemOptions {
   /** Owner and group of the root directory. */

@@ -1,5 +1,6 @@
 /** The object behind a descriptor number: a stream, a file or a directory. */
-import { type Attr, type Change, type FileServer, O, Qt, type RequestContext, S } from "../../9p/mod.ts";
+import { O, Qt, S } from "../../9p/interface/mod.ts";
+import type { Attr, Change, FileServer, RequestContext } from "../../9p/mod.ts";
 import { Fdflag, Filetype } from "./abi.ts";
 import { type ErrnoName, WasiError } from "./errno.ts";
 import { now } from "./now.ts";

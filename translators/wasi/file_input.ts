@@ -1,4 +1,5 @@
-import { type FileServer, plainAttr, Qt, type RequestContext, S } from "../../9p/mod.ts";
+import { plainAttr, Qt, S } from "../../9p/interface/mod.ts";
+import type { FileServer, RequestContext } from "../../9p/mod.ts";
 import { OpenFile } from "./descriptor.ts";
 import { INPUT_RIGHTS, Right } from "./rights.ts";
 

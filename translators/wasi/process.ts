@@ -1,4 +1,5 @@
-import { type FileServer, NineError, type RequestContext } from "../../9p/mod.ts";
+import { NineError } from "../../9p/interface/mod.ts";
+import type { FileServer, RequestContext } from "../../9p/mod.ts";
 import type { Clock } from "./clock.ts";
 import {
   type Input,

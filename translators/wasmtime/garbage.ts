@@ -1,6 +1,3 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
-
 /**
  * With `LUX9_GC=1` in the environment: collects all garbage, so that native use of memory that JavaScript has
  * dropped fails at once and every time. Tests run so; it is far too slow for anything else.
@@ -10,6 +7,6 @@ export const collectGarbage: (() => void) | undefined = Deno.env.get("LUX9_GC") 
   : undefined;
 
 function collector(): () => void {
-  setFlagsFromString("--expose-gc");
-  return runInNewContext("gc");
+  process.getBuiltinModule("node:v8").setFlagsFromString("--expose-gc");
+  return process.getBuiltinModule("node:vm").runInNewContext("gc");
 }

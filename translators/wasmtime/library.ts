@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { NineError, PROGRAM_ROOT, statIfThere } from "../../os/mod.ts";
 import { type Library, SYMBOLS } from "./symbols.ts";
 
@@ -57,7 +56,7 @@ export function openLibrary(path: string): Library {
 
 /** In pieces: 30 MB at once would stay with the isolate. */
 function digestOf(path: string): string {
-  const hash = createHash("sha256");
+  const hash = process.getBuiltinModule("node:crypto").createHash("sha256");
   const piece = new Uint8Array(256 * 1024);
   using file = Deno.openSync(path);
   for (let count = file.readSync(piece); count !== null; count = file.readSync(piece)) {

@@ -1,7 +1,9 @@
-import { randomFillSync } from "node:crypto";
 import { RunClock, type WasiOptions } from "../../wasi/mod.ts";
 import type { RunOrder } from "../protocol/messages.ts";
 import type { Asked } from "../run.ts";
+
+/** The most that `crypto.getRandomValues` fills at once. */
+const RANDOM_BYTES_MAX = 65_536;
 
 /** The module js asks for secure bytes in pieces of at most this size, and for those of `Math.random` in larger ones. */
 const JS_SECURE_BYTES_MAX = 256;
@@ -42,7 +44,9 @@ export class ChangingInputs {
     return {
       fill: (into) => {
         this.asked ??= "secure random bytes";
-        randomFillSync(into);
+        for (let at = 0; at < into.length; at += RANDOM_BYTES_MAX) {
+          crypto.getRandomValues(into.subarray(at, at + RANDOM_BYTES_MAX) as Uint8Array<ArrayBuffer>);
+        }
       },
     };
   }

@@ -1,4 +1,4 @@
-import { dirname } from "node:path";
+import { joinPath } from "../../../os/mod.ts";
 import { writeAllSync } from "../../../lib/io/write_all.ts";
 
 /** How often a reader hears of more, ms. */
@@ -145,7 +145,7 @@ export function openSpool(path: string): Deno.FsFile {
     return Deno.openSync(path, options);
   } catch (thrown) {
     if (!(thrown instanceof Deno.errors.NotFound)) throw thrown;
-    Deno.mkdirSync(dirname(path), { mode: 0o700 });
+    Deno.mkdirSync(joinPath(path, ".."), { mode: 0o700 });
     return Deno.openSync(path, options);
   }
 }

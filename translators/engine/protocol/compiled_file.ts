@@ -2,7 +2,6 @@
  * A compiled module on disk: a line that says so, the sha256 of what follows, and what wasmtime made. To load it is to
  * run native code, so it is read once, checked, and loaded from the very bytes that were checked.
  */
-import { createHash } from "node:crypto";
 import { concatenate } from "../../../lib/concatenate.ts";
 
 export interface Compiled {
@@ -18,7 +17,7 @@ const COMPILED_HEAD_BYTES = LINE_BYTES + DIGEST_BYTES;
 export function compiledHead({ kind, code }: Compiled): Uint8Array {
   return concatenate([
     new TextEncoder().encode(FIRST_LINES[kind]),
-    createHash("sha256").update(code).digest(),
+    newHash().update(code).digest(),
   ]);
 }
 
@@ -53,4 +52,9 @@ export function readCompiled(file: string): Compiled | undefined {
     code: bytes.subarray(COMPILED_HEAD_BYTES),
   };
   return compiledHead(compiled).every((byte, i) => bytes[i] === byte) ? compiled : undefined;
+}
+
+/** A Worker mostly gets modules that are loaded already, and starts sooner without node:crypto. */
+function newHash(): import("node:crypto").Hash {
+  return process.getBuiltinModule("node:crypto").createHash("sha256");
 }

@@ -2,18 +2,18 @@
  * The trees that a guest was given, as its Worker sees them: a file server whose every function is a call to the main
  * isolate (files_desk.ts), which is asked and answered while the guest waits.
  */
-import {
-  type Attr,
-  type Change,
-  type Created,
-  type Creation,
-  type Entry,
-  type FileServer,
-  NineError,
-  type Qid,
-  type RequestContext,
-  type StatFs,
-  type U64,
+import { NineError } from "../../../9p/interface/mod.ts";
+import type {
+  Attr,
+  Change,
+  Created,
+  Creation,
+  Entry,
+  FileServer,
+  Qid,
+  RequestContext,
+  StatFs,
+  U64,
 } from "../../../9p/mod.ts";
 import { type Answer, ANSWER_BYTES_MAX } from "./control.ts";
 

@@ -1,5 +1,5 @@
 /** path_open: from a path to a descriptor. */
-import { Errno as LinuxErrno, NineError, O } from "../../../9p/mod.ts";
+import { Errno as LinuxErrno, NineError, O } from "../../../9p/interface/mod.ts";
 import { FDFLAGS, Oflag, OFLAGS } from "../abi.ts";
 import {
   checkWritable,

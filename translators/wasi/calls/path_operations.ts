@@ -1,5 +1,5 @@
 /** Creates, renames, links and removes files by their paths, for core modules and for components. */
-import { S } from "../../../9p/mod.ts";
+import { S } from "../../../9p/interface/mod.ts";
 import { checkWritable, isDirectory, isSymlink, type OpenDirectory } from "../descriptor.ts";
 import { WasiError } from "../errno.ts";
 import { now } from "../now.ts";

@@ -1,5 +1,6 @@
 /** fd_readdir: dirent is next[8] ino[8] namlen[4] type[1] pad[3], and the name without a NUL. */
-import { type Entry, Qt, type U64 } from "../../../9p/mod.ts";
+import { Qt } from "../../../9p/interface/mod.ts";
+import type { Entry, U64 } from "../../../9p/mod.ts";
 import { Filetype, Size } from "../abi.ts";
 import { filetypeOf, type OpenDirectory } from "../descriptor.ts";
 import { Errno, WasiError } from "../errno.ts";

@@ -1,5 +1,5 @@
 /** From a path to a place, component by component, never above the directory that it starts from. */
-import { checkName, Errno as LinuxErrno, NineError } from "../../../9p/mod.ts";
+import { checkName, Errno as LinuxErrno, NineError } from "../../../9p/interface/mod.ts";
 import { isDirectory, isSymlink, type Mount, type OpenDirectory } from "../descriptor.ts";
 import { WasiError } from "../errno.ts";
 import { PATH_BYTES_MAX } from "../memory.ts";

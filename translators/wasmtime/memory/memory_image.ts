@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { c, errno, failure, PROT_READ, PROT_WRITE } from "../../../os/libc/mod.ts";
 import { bytesAt, map, MAP_FIXED, MAP_PRIVATE, unmap } from "./map.ts";
 
@@ -66,7 +65,7 @@ export class MemoryImage {
 }
 
 function longestGapIn(bytes: Uint8Array): Omit<SmallImage, "bytes"> {
-  const zeros = Buffer.alloc(PAGE_BYTES);
+  const zeros = process.getBuiltinModule("node:buffer").Buffer.alloc(PAGE_BYTES);
   let longest = { gapStart: 0, gapEnd: 0 };
   let start = 0;
   for (let end = PAGE_BYTES; end <= bytes.length; end += PAGE_BYTES) {

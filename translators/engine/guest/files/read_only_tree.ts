@@ -1,14 +1,5 @@
-import {
-  type Attr,
-  type Entry,
-  type FileServer,
-  NineError,
-  plainAttr,
-  type Qid,
-  Qt,
-  S,
-  type U64,
-} from "../../../../9p/mod.ts";
+import { NineError, plainAttr, Qt, S } from "../../../../9p/interface/mod.ts";
+import type { Attr, Entry, FileServer, Qid, U64 } from "../../../../9p/mod.ts";
 import { readBytes } from "../../../../lib/io/read_bytes.ts";
 import type { Preopen } from "../../../wasi/mod.ts";
 import { GUEST_CALL } from "../../protocol/remote_files.ts";

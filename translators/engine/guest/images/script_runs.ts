@@ -1,4 +1,3 @@
-import { hash } from "node:crypto";
 import { bytesText } from "../../../../lib/text/bytes_text.ts";
 import type { ComponentOptions } from "../../../wasi/preview2/mod.ts";
 import { type GuestEnd, type GuestTask, MappedMemory, type MemoryImage } from "../../../wasmtime/mod.ts";
@@ -54,7 +53,7 @@ export class ScriptRuns {
     const hashOf = (path: string) =>
       hashes.getOrInsertComputed(
         path,
-        () => hash("sha256", contentsOf(nodeAt(further!.root, namesIn(path))!)),
+        () => sha256(contentsOf(nodeAt(further!.root, namesIn(path))!)),
       );
     const key = keyOf(run);
     const known = this.#cache.find(key, hashOf);
@@ -126,7 +125,7 @@ function keyOf(
     options.preopens.map(({ guestPath, writable }) => [guestPath, writable]),
     further?.sizes,
   ];
-  return hash("sha256", JSON.stringify(parts));
+  return sha256(JSON.stringify(parts));
 }
 
 function namesIn(path: string): string[] {
@@ -150,4 +149,8 @@ function save({ changing: { clock }, notes }: ScriptRun): Omit<ScriptImage, "mem
 function restore({ changing: { clock }, notes }: ScriptRun, saved: Omit<ScriptImage, "memory">): void {
   clock.times = saved.times;
   notes.restore(saved.notes);
+}
+
+function sha256(data: Uint8Array | string): string {
+  return process.getBuiltinModule("node:crypto").hash("sha256", data);
 }
