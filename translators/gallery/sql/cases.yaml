@@ -558,3 +558,13 @@
   with: { query: "select max(time(a)) a, max(time(b)) b, max(c) c from input" }
   input: "a,b,c\n9:05,9:00 AM,09:05\n14:00,1:00 PM,14:00\n"
   output: "a,b,c\n14:00:00,13:00:00,14:00\n"
+- name: more rows than fit SQLite's cache keep their order in a sort, and survive a rollback
+  quiet: true
+  with:
+    query: >-
+      create temp table t as with recursive n(i) as (select 1 union all select i + 1 from n where i <
+      30000) select i, i % 7 k, printf('%100d', i) pad from n; begin; delete from t where k = 3; rollback;
+      select count(*) n, sum(i > before) kept, count(distinct pad) pads from (select i, pad, lag(i, 1, 0)
+      over (order by k) before from t)
+  input: "a\n1\n"
+  output: "n,kept,pads\n30000,29994,30000\n"

@@ -61,10 +61,15 @@ fn mark_on(letter: &Placed, accent: &Placed) -> Option<char> {
     }
 }
 
+#[inline(always)]
 fn mark_of(text: &str) -> Option<char> {
     if matches!(text.as_bytes(), [b'a'..=b'z' | b' ']) {
         return None;
     }
+    mark_of_rare(text)
+}
+
+fn mark_of_rare(text: &str) -> Option<char> {
     let mut letters = text.chars();
     Some(match letters.next().filter(|_| letters.next().is_none())? {
         '`' | 'ˋ' => '\u{300}',

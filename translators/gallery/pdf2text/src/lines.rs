@@ -29,7 +29,13 @@ pub fn is_same_line(a: &Placed, b: &Placed) -> bool {
 }
 
 fn across(a: &Placed, b: &Placed) -> f64 {
-    a.direction.cross(b.start - a.start).abs() / a.size.max(b.size)
+    a.direction.cross(b.start - a.start).abs() / larger(a.size, b.size)
+}
+
+/// `f64::max` for a first number that is no NaN. In WebAssembly that is a call, which is slow for each glyph.
+#[inline]
+pub fn larger(a: f64, b: f64) -> f64 {
+    if b > a { b } else { a }
 }
 
 fn line_text(line: &[Placed]) -> String {
@@ -50,7 +56,7 @@ fn line_text(line: &[Placed]) -> String {
             parts.push(" ");
         }
         parts.push(&glyph.text);
-        reached = Some(along(glyph.end).max(reached.filter(|_| !is_apart).unwrap_or(f64::MIN)));
+        reached = Some(larger(reached.filter(|_| !is_apart).unwrap_or(f64::MIN), along(glyph.end)));
     }
     if has_right_to_left {
         to_reading_order(&mut parts);
@@ -73,10 +79,11 @@ fn line_text(line: &[Placed]) -> String {
 
 /// Hebrew, Arabic and their neighbours, without the Arabic digits.
 fn is_right_to_left(text: &str) -> bool {
-    text.chars().any(|letter| {
-        matches!(letter, '\u{590}'..='\u{8ff}' | '\u{fb1d}'..='\u{fdff}' | '\u{fe70}'..='\u{fefc}')
-            && !letter.is_numeric()
-    })
+    text.len() > 1
+        && text.chars().any(|letter| {
+            matches!(letter, '\u{590}'..='\u{8ff}' | '\u{fb1d}'..='\u{fdff}' | '\u{fe70}'..='\u{fefc}')
+                && !letter.is_numeric()
+        })
 }
 
 /// From left to right on the page, to the order of reading. The direction of most letters is the line's.

@@ -7,7 +7,7 @@ use hayro_interpret::kurbo::Rect;
 use rustc_hash::FxHashMap;
 
 use crate::glyphs::Placed;
-use crate::lines::is_same_line;
+use crate::lines::{is_same_line, larger};
 
 /// How far a copy may be from its glyph, in sizes of the font.
 const ALONG_MAX: f64 = 0.13;
@@ -33,10 +33,16 @@ impl Drawn {
             run.retain(|(letter, glyph)| own.insert(*letter, glyph));
         }
         let Some((_, first)) = run.first() else { return };
-        let area = run
-            .iter()
-            .fold(Rect::from_points(first.start, first.start), |area, (_, glyph)| area.union_pt(glyph.start));
-        let reach = (ALONG_MAX + ACROSS_MAX) * run.iter().fold(0.0, |size, (_, glyph)| glyph.size.max(size));
+        let mut area = Rect::from_points(first.start, first.start);
+        let mut size_max = 0.0;
+        for (_, Placed { start, size, .. }) in &run {
+            area.x0 = -larger(-area.x0, -start.x);
+            area.y0 = -larger(-area.y0, -start.y);
+            area.x1 = larger(area.x1, start.x);
+            area.y1 = larger(area.y1, start.y);
+            size_max = larger(size_max, *size);
+        }
+        let reach = (ALONG_MAX + ACROSS_MAX) * size_max;
         let before = self.area.replace(self.area.map_or(area, |before| before.union(area)));
         // Most lines lie below all earlier ones.
         if before.is_none_or(|before| !before.inflate(reach, reach).overlaps(area)) {

@@ -8,6 +8,7 @@ mod inputs;
 mod reads;
 mod result;
 mod tables;
+mod temporary_files;
 mod times;
 mod units;
 mod usage;
@@ -29,6 +30,7 @@ use result::{Origins, write_csv, write_json};
 use usage::Query;
 
 fn main() -> ExitCode {
+    temporary_files::register();
     filter::run(
         &parameter_names(&["query", "to", "guard", "dates", "filename"]),
         |parameters, input, output| {
