@@ -5,7 +5,7 @@ import { S } from "../../9p/client_only.ts";
 import type { CopyLocation, CopyOptions, Tree } from "../../9p/mod.ts";
 import type { Ends } from "./stream_tree.ts";
 import { Exit } from "../base/exit.ts";
-import { adviseIfFull } from "../base/full_disk.ts";
+import { adviseIfFull, type CopyTarget } from "../base/full_disk.ts";
 import { note, print, shellWord, visible, warn } from "../base/output.ts";
 import { progress } from "../base/terminal/mod.ts";
 import { interruptible } from "../base/interrupt.ts";
@@ -128,7 +128,7 @@ export async function transfer(
     throw new Exit("failed", visible(await missingFolderAdvice(target)));
   }, {
     bytesAll: () => size ? size.bytes : attr?.size,
-    local: "bulk" in target.side ? target.path : undefined,
+    target: { path: target.path, isLocal: "bulk" in target.side },
   });
 }
 
@@ -199,11 +199,10 @@ export async function moveByCopy(tree: Tree, source: CopyLocation, target: CopyL
 /** Runs copies with progress and warnings. ^C ends them, and removes the files that are not whole. */
 export async function shown(
   copy: (common: CopyOptions) => Promise<void>,
-  { stopped = "Stopped: everything copied so far is kept", bytesAll, local }: {
+  { stopped = "Stopped: everything copied so far is kept", bytesAll, target }: {
     stopped?: string;
     bytesAll?: () => number | undefined;
-    /** The target, if it is a path of this machine. */
-    local?: string;
+    target?: CopyTarget;
   } = {},
 ): Promise<void> {
   const pace = new Pace();
@@ -214,7 +213,7 @@ export async function shown(
         progress.tell(`${files} files, ${pace.text(bytes, bytesAll?.())}, ${visible(path)}`),
       onError(path, thrown) {
         warn(`${visible(path)}: ${reasonOf(thrown)}`);
-        adviseIfFull(thrown, local);
+        adviseIfFull(thrown, target);
       },
       onLost: (path, what, reason) => warn(`${visible(path)}: copied without ${what}: ${reason}`),
     });
