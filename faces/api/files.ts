@@ -148,11 +148,10 @@ export function fileRoutes(api: Api): void {
   for (const verb of ["move", "copy"] as const) {
     api.openapi(transfer(verb), async (c) => {
       // As documented, only a browser has to say `force`.
-      const { from, to, overwrite, etag, force = c.env.caller.token.kind !== "session" } = c.req.valid(
-        "json",
-      );
+      const isBrowser = c.env.caller.token.kind === "session";
+      const { from, to, overwrite, etag, force = !isBrowser } = c.req.valid("json");
       const { tree } = c.env.caller.files;
-      const remedy = 'To do it anyway, send "force": true';
+      const remedy = isBrowser ? "Try again to confirm that" : 'To do it anyway, send "force": true';
       if (!force && verb === "move") await checkKeepsSync(tree, from, "Moving", remedy);
       if (!force && overwrite) await checkKeepsSync(tree, to, "Replacing", remedy);
       const ifMatch = etag === undefined ? undefined : [etag];

@@ -1,6 +1,7 @@
 import type { Context, Hono } from "hono";
 import { Errno, type ErrnoName, errnoOf, NineError, phraseOf, splitPath } from "../../9p/mod.ts";
 import { bodyOf, conditionOf, faceApp, type FaceEnv, HttpError, sendFile, treePath } from "../http/mod.ts";
+import { reasonOnPath } from "../client/control/mod.ts";
 import { isEvicted } from "../client/files/mod.ts";
 import { checkKeepsSync } from "../client/places/mod.ts";
 
@@ -15,7 +16,7 @@ export function fileRoutes(): Hono<FaceEnv> {
       case "GET":
       case "HEAD":
         return get(c, path).catch(
-          advise("EISDIR", "/api/v1/list?path=PATH lists it"),
+          advise(c, "EISDIR", `${path} is a folder`, "/api/v1/list?path=PATH lists it"),
         );
       case "PUT":
         return put(c, path);
@@ -34,7 +35,12 @@ async function get(c: Context<FaceEnv>, path: string): Promise<Response> {
   if (!flag(c, "fetch", true) && await isEvicted(files.tree, path)) {
     throw new HttpError(409, "ENODATA", `${path} has left this node's cache: leave out fetch=false`);
   }
-  return await sendFile(c.req.raw, files, path, flag(c, "download"));
+  return await sendFile(c.req.raw, files, path, flag(c, "download")).catch(async (thrown) => {
+    // A computed file exists, and cannot be read while one of its inputs is missing.
+    const reason = errnoOf(thrown) === Errno.ENOENT && await files.find(path) &&
+      await reasonOnPath(files.tree, path, thrown);
+    throw reason ? new NineError("ENOENT", `An input of ${path} is missing. ${reason}`) : thrown;
+  });
 }
 
 async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
@@ -50,30 +56,50 @@ async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
   };
   if (flag(c, "parents")) await files.mkdir(splitPath(path).dir, { parents: true });
   const { info, created } = await files.write(path, bodyOf(c.req.raw), options)
-    .catch(advise("ENOENT", "?parents=true makes missing directories"));
+    .catch(
+      advise(
+        c,
+        "ENOENT",
+        `There is no folder ${splitPath(path).dir}`,
+        "?parents=true makes missing directories",
+      ),
+    );
   return c.json(info, created ? 201 : 200, info.etag ? { etag: info.etag } : {});
 }
 
 async function remove(c: Context<FaceEnv>, path: string): Promise<Response> {
   const { files } = c.env.caller;
   // As documented, only a browser has to say `force`.
-  const force = c.req.query("force") === undefined ? c.env.caller.token.kind !== "session" : flag(c, "force");
+  const force = c.req.query("force") === undefined ? !isBrowser(c) : flag(c, "force");
   if (!force) {
-    await checkKeepsSync(files.tree, path, "Deleting", "To do it anyway, add force=true");
+    await checkKeepsSync(
+      files.tree,
+      path,
+      "Deleting",
+      isBrowser(c) ? "Try again to confirm that" : "To do it anyway, add force=true",
+    );
   }
   await files.remove(path, { ...conditionOf(c.req.raw, files, path), recursive: flag(c, "recursive") }).catch(
-    advise("ENOTEMPTY", "?recursive=true removes all that is in it"),
+    advise(c, "ENOTEMPTY", `${path} is not empty`, "?recursive=true removes all that is in it"),
   );
   return c.body(null, 204);
 }
 
-/** Adds a hint to errors with that code. */
-function advise(code: ErrnoName, advice: string): (thrown: unknown) => never {
+/** Adds a hint to errors with that code. A browser gets the `plain` text, as its user can change no request. */
+function advise(
+  c: Context<FaceEnv>,
+  code: ErrnoName,
+  plain: string,
+  hint: string,
+): (thrown: unknown) => never {
+  const text = isBrowser(c) ? plain : `${phraseOf(Errno[code])}: ${hint}`;
   return (thrown) => {
-    throw errnoOf(thrown) === Errno[code]
-      ? new NineError(code, `${phraseOf(Errno[code])}: ${advice}`)
-      : thrown;
+    throw errnoOf(thrown) === Errno[code] ? new NineError(code, text) : thrown;
   };
+}
+
+function isBrowser(c: Context<FaceEnv>): boolean {
+  return c.env.caller.token.kind === "session";
 }
 
 function modifiedOf(c: Context<FaceEnv>): Date | undefined {

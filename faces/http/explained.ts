@@ -1,4 +1,5 @@
 import { Errno, NineError, type Tree } from "../../9p/mod.ts";
+import { reasonOfReply } from "../client/control/mod.ts";
 import { SaveRefused } from "../client/files/mod.ts";
 
 /** 9P answers with an errno only. This gives the error the node's reason for that very reply. */
@@ -6,13 +7,6 @@ export async function explained(thrown: unknown, tree: Tree): Promise<unknown> {
   if (thrown instanceof SuppressedError) return await explained(thrown.suppressed, tree);
   if (thrown instanceof SaveRefused) return new SaveRefused(await explained(thrown.cause, tree));
   if (!(thrown instanceof NineError) || thrown.errno === Errno.ENOENT) return thrown;
-  const { replyNumber } = (thrown.cause ?? thrown) as { replyNumber?: number };
-  if (replyNumber === undefined) return thrown;
-  try {
-    await using errors = await tree.walk("/log/errors");
-    const reason = await errors.getxattr(`user.lux9.reason.${replyNumber}`);
-    return new NineError(thrown.errno, new TextDecoder().decode(reason));
-  } catch {
-    return thrown;
-  }
+  const reason = await reasonOfReply(tree, thrown);
+  return reason === undefined ? thrown : new NineError(thrown.errno, reason);
 }

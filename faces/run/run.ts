@@ -81,6 +81,13 @@ async function start(
   let file: RemoteFile | undefined;
   try {
     file = await tree.open(path, isFile ? O.RDONLY : O.RDWR, signal);
+    if (file.isDirectory) {
+      throw new HttpError(
+        409,
+        "EISDIR",
+        `The output of ${name} is a folder, which cannot be read or passed on as one file`,
+      );
+    }
     if (!isFile) await pour(input, file);
     const first = await file.readBytes(0, PIECE_BYTES, signal);
     return { output: streamOf(file, first), notes: isFile ? await notesOf(tree, path) : undefined };

@@ -140,7 +140,7 @@ export class FolderChanges {
     return documents.inTurn(names.map((name) => slotOf(dir, name)), async () => {
       const folder = await nodes.present(dir, "use", call) as Folder;
       if (!nodes.isEditable(dir)) {
-        throw new NineError("EROFS", `No file can be created, removed or renamed in ${dir.path || "/"}`);
+        throw new NineError("EROFS", "No file can be created, removed or renamed in this folder");
       }
       return await change(folder).finally(nodes.listings.invalidate);
     });
@@ -168,7 +168,7 @@ async function newFile(
   throw new NineError(
     // If mkstemp(3) has drawn such a name by chance, EEXIST makes it draw another.
     isTemporary ? "EEXIST" : "EPERM",
-    `The server takes no new file named ${JSON.stringify(name)} in ${dir.path || "/"}`,
+    `The server takes no new file named ${JSON.stringify(name)} in this folder`,
   );
 }
 

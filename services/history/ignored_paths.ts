@@ -10,6 +10,8 @@ import type { FolderRow } from "../folders/settings.ts";
 export interface Asker {
   /** It runs on the node's machine, and so can read the folders. */
   readonly isOnNode: boolean;
+  /** Advice then names the web UI's controls in place of commands. */
+  readonly isWebUi?: boolean;
   /** Quotes the arguments of a suggested command. */
   argumentsText(words: readonly string[]): string;
 }
@@ -19,7 +21,7 @@ export async function ignoredText(
   tree: Tree,
   rows: readonly FolderRow[],
   paths: readonly string[],
-  { isOnNode, argumentsText }: Asker,
+  { isOnNode, isWebUi, argumentsText }: Asker,
 ): Promise<string | undefined> {
   for (const row of rows) {
     const known = new Map<string, IgnoreRules>();
@@ -40,7 +42,9 @@ export async function ignoredText(
     const others = ignored.length > 1 ? ` and ${counted(ignored.length - 1, "other name")}` : "";
     const cause = `a rule in ${IGNORE_FILE}${row.backup ? " or an exclusion" : ""} of ${row.folder}`;
     return `Only the volume has ${ignored[0]}${others} back, because of ${cause}. ` +
-      `For a copy: lux9 get -r ${argumentsText([ignored[0], "TARGET"])}`;
+      (isWebUi
+        ? "Download it for a copy"
+        : `For a copy: lux9 get -r ${argumentsText([ignored[0], "TARGET"])}`);
   }
 }
 

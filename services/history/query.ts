@@ -11,7 +11,7 @@ import { ctl, splitWords } from "../../servers/ctl/mod.ts";
 import { insideOf } from "../../servers/volume/history/moments.ts";
 import { actionsIn } from "./actions.ts";
 import { type HistoryVolumes, subjectOf } from "./subject.ts";
-import { syncedFolders } from "./synced_folders.ts";
+import { syncedFolders, syncStop } from "./synced_folders.ts";
 import { droppedVersions, versionsAt } from "./versions.ts";
 
 const LINE_BYTES_MAX = 128 * 1024;
@@ -32,7 +32,9 @@ const QUESTION = z.discriminatedUnion("about", [
     onlyAdds: flag,
     skipsMissing: flag,
     skipsLacking: flag,
+    skipsStopped: flag,
   }),
+  z.object({ about: z.literal("stop"), path }),
   z.object({ about: z.literal("links"), path }),
   z.object({ about: z.literal("ignored"), paths: z.array(path) }),
 ]);
@@ -74,7 +76,7 @@ async function answer(host: Host, user: User, question: Question): Promise<unkno
   const subjectAt = (path: string) => subjectOf(host, tree, user, path);
 
   /** The folders are asked with the owner's rights, but only about paths that the user could restore. */
-  async function foldersFor(paths: readonly string[]) {
+  async function ownerTreeFor(paths: readonly string[]): Promise<Tree> {
     for (const path of paths) {
       if (user.scopes && accessAt(user.scopes, path) < Access.WRITE) {
         throw new NineError(
@@ -84,11 +86,14 @@ async function answer(host: Host, user: User, question: Question): Promise<unkno
       }
       if (user.standing !== "owner") await (question.about === "ignored" ? tree.stat(path) : subjectAt(path));
     }
-    return syncedFolders(await treeOf(host.node.call.user), {
+    return await treeOf(host.node.call.user);
+  }
+  const foldersFor = async (paths: readonly string[]) =>
+    syncedFolders(await ownerTreeFor(paths), {
       isOnNode: true,
+      isWebUi: true,
       argumentsText: (words) => words.map(shellWord).join(" "),
     });
-  }
   /** The full texts name paths of the machine. */
   const told = (full: string | undefined, brief: string) => full && (isUnscopedOwner(user) ? full : brief);
 
@@ -114,6 +119,11 @@ async function answer(host: Host, user: User, question: Question): Promise<unkno
         await folders.settle(question.path, question).catch(reasonOf),
         "a synced folder cannot take changes now. The node's owner sees why in Overview",
       );
+    }
+    case "stop": {
+      const paths = host.node.namespace.aliases.ofPath(namesOf(question.path)).map(pathOf);
+      const stop = await syncStop(await ownerTreeFor([question.path]), paths);
+      return stop && { ...stop, folder: isUnscopedOwner(user) ? stop.folder : undefined };
     }
     case "links": {
       const notes = await (await foldersFor([question.path])).scanLinks(question.path);

@@ -15,7 +15,7 @@ Deno.test("only a receive-only folder is told to revert a file that it has not s
       readText: () => Promise.resolve(JSON.stringify([row])),
       open: () => Promise.reject(new Error("No scan")),
     };
-    return syncedFolders(tree, undefined).settle("/vol/work/notes.db", {});
+    return syncedFolders(tree, {}).settle("/vol/work/notes.db", {});
   };
   assert.match(await obstacleIn("both"), /notes.db \(It is in use\)\. Close any program/);
   assert.match(await obstacleIn("receive-only"), /lux9 folder revert/);

@@ -7,6 +7,7 @@ export const PRINTED_NOTICES = {
   note: (text: string): void => note(visible(text)),
   warn: (text: string): void => warn(visible(text)),
   exactOption: "--exact",
+  copyOption: "--to NEW",
 };
 
 /** For `catch`: ends the command with a job's refusal, and passes other errors on. */

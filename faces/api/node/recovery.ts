@@ -25,6 +25,9 @@ const Action = z.object({
   time: z.iso.datetime(),
   node: text.optional().describe("The machine that did it, if that is known"),
   before: text.optional().describe("The source of the folder before the action"),
+  overlaps: z.boolean().optional().describe(
+    "An action further down went on after this one began, so `before` lacks a part of that one too",
+  ),
   files: count,
   size: count,
   itemCount: count,
@@ -72,6 +75,9 @@ const RestoreRequest = z.strictObject({
   digest: text.max(100).optional().describe(
     "From a dry run: 409 if other files would be replaced or removed now",
   ),
+  volumeOnly: z.boolean().optional().describe(
+    "Also restore where a synced folder is paused or send-only, and so does not get the files",
+  ),
 }).openapi("RestoreRequest");
 
 const RestoreReport = z.object({
@@ -89,6 +95,17 @@ const RestoreReport = z.object({
   digest: text,
   undo: RestoreRequest.optional(),
 }).openapi("RestoreReport");
+
+const SettleRequest = z.strictObject({
+  path: TreePath,
+  wait: z.boolean().optional().describe("With false, nothing is scanned, and the answer has only `stop`"),
+}).openapi("SettleRequest");
+
+const SyncStop = z.object({
+  cause: z.enum(["paused", "send-only", "stopped", "held"]),
+  folder: text.optional().describe("The folder of the machine; for the owner only"),
+  held: count.optional().describe("The deleted files that are still on the disk. Other changes go on"),
+}).openapi("SyncStop");
 
 const ACTIONS = createRoute({
   method: "get",
@@ -132,10 +149,10 @@ const SETTLE = createRoute({
   operationId: "settleFolders",
   tags,
   summary: "Wait until synced folders have the changes at a path",
-  request: { body: jsonBody(z.strictObject({ path: TreePath }).openapi("SettleRequest")) },
+  request: { body: jsonBody(SettleRequest) },
   responses: {
     200: json(
-      z.object({ problem: text.optional() }).openapi("Settled"),
+      z.object({ problem: text.optional(), stop: SyncStop.optional() }).openapi("Settled"),
       "They have, unless there is a problem",
     ),
   },
@@ -170,9 +187,10 @@ export function recoveryRoutes(api: Api): void {
     return response as Response & TypedResponse<z.infer<typeof RestoreReport>, 200, "json">;
   });
   api.openapi(SETTLE, async (c) => {
-    const { askedFolders } = await load("client/history");
-    return c.json({
-      problem: await askedFolders(c.env.caller.files.tree).settle(c.req.valid("json").path, {}),
-    }, 200);
+    const { askedFolders, syncStopAt } = await load("client/history");
+    const { tree } = c.env.caller.files;
+    const { path, wait = true } = c.req.valid("json");
+    const problem = wait ? await askedFolders(tree).settle(path, {}) : undefined;
+    return c.json({ problem, stop: await syncStopAt(tree, path) }, 200);
   });
 }

@@ -35,6 +35,18 @@ export async function reasonOnPath(tree: Tree, path: string, thrown: unknown): P
   return found && escapeLines(found.reason);
 }
 
+/** 9P answers with an errno only. This is the node's reason for that very reply, where it tells. */
+export async function reasonOfReply(tree: Tree, thrown: unknown): Promise<string | undefined> {
+  const { replyNumber } = ((thrown as Error)?.cause ?? thrown ?? {}) as { replyNumber?: number };
+  if (replyNumber === undefined) return undefined;
+  try {
+    await using errors = await tree.walk("/log/errors");
+    return new TextDecoder().decode(await errors.getxattr(`user.lux9.reason.${replyNumber}`));
+  } catch {
+    return undefined;
+  }
+}
+
 function parseLine(line: string): LoggedError | undefined {
   if (line === "") return undefined;
   try {

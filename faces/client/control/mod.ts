@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { type LoggedError, readErrors, reasonOnPath } from "./error_log.ts";
+export { type LoggedError, readErrors, reasonOfReply, reasonOnPath } from "./error_log.ts";
 export { ask, order } from "./order.ts";
 export { askServers, type ServerRow } from "./servers.ts";
 export { checkSnapshot, insideOf, restoreSnapshot, type Snapshot, snapshotsOf } from "./snapshots.ts";

@@ -17,6 +17,8 @@ export {
   locationOf,
   type Settling,
   type SyncedFolders,
+  type SyncStop,
+  syncStopAt,
 } from "./queries.ts";
 export {
   POINT_XATTR,

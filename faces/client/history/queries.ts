@@ -28,6 +28,8 @@ export interface Action {
   node?: string;
   /** The folder before the action, below `/snap`. Absent if it did not exist. */
   before?: string;
+  /** An action further down the list went on after this one began, so `before` lacks a part of that action too. */
+  overlaps?: boolean;
   files: number;
   size: number;
   itemCount: number;
@@ -65,8 +67,24 @@ export interface Settling {
   readonly skipsMissing?: boolean;
   /** Before a restore: a file whose contents the volume cannot get is no obstacle, since the restore may be the cure. */
   readonly skipsLacking?: boolean;
+  /** A folder that is paused or send-only is no obstacle. */
+  readonly skipsStopped?: boolean;
   /** After a restore: the number of names that it has removed. */
   readonly removals?: number;
+}
+
+/** Why a synced folder's disk does not get the changes that are made in its volume. `held` concerns only deletions. */
+export interface SyncStop {
+  cause: "paused" | "send-only" | "stopped" | "held";
+  /** Only the owner without scopes gets it. */
+  folder?: string;
+  /** The number of deleted files that are still on the disk. */
+  held?: number;
+}
+
+/** Of the folders that contain the path. It scans nothing, so it suits every single change. */
+export function syncStopAt(tree: Tree, path: string): Promise<SyncStop | undefined> {
+  return askHistory(tree, { about: "stop", path });
 }
 
 /** With `deleted`, only the removals of names that are still missing. */

@@ -2,6 +2,7 @@
 import { S } from "../../../9p/client_only.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { Errno, errnoOf, ignoreErrno, isWithin, joinPath, NineError, reasonOf } from "../../../os/mod.ts";
+import { reasonOfReply } from "../control/mod.ts";
 import { differencesOf } from "./differences.ts";
 
 const PIECE_BYTES = 1 << 20;
@@ -19,9 +20,10 @@ export async function checkReadable(tree: Tree, version: string, path: string, a
     }
   } catch (thrown) {
     if (errnoOf(thrown) !== Errno.EIO) throw thrown;
+    const reason = await reasonOfReply(tree, thrown) ?? reasonOf(thrown);
     throw new NineError(
       "EIO",
-      `Nothing was restored, as that version of ${path} cannot be read: ${reasonOf(thrown)}${advice}`,
+      `Nothing was restored, as that version of ${path} cannot be read: ${reason}${advice}`,
     );
   }
 }

@@ -1,5 +1,6 @@
 import { Errno, errnoOf, ignoreErrno, joinPath, reasonOf } from "../../../os/mod.ts";
 import { COMPANIONS } from "../../../state/store/sqlite_files.ts";
+import { reasonOfReply } from "../control/mod.ts";
 import type { Files } from "../files/mod.ts";
 import { restoreAtomically } from "./atomic_restore.ts";
 import type { RestoreContext } from "./context.ts";
@@ -71,7 +72,9 @@ export async function applyByCopying(
       failures.set(
         path,
         errnoOf(thrown) === Errno.EIO
-          ? `Its contents cannot be read or written: ${reasonOf(thrown)}`
+          ? `Its contents cannot be read or written: ${
+            await reasonOfReply(files.tree, thrown) ?? reasonOf(thrown)
+          }`
           : reasonOf(thrown),
       );
     }

@@ -24,11 +24,12 @@ export async function checkDatabases(
   past: Past,
   changes: readonly Change[],
 ): Promise<void> {
+  const copy = notices.copyOption ? `write a copy with ${notices.copyOption}` : "put a copy elsewhere";
   for (const { action, below, source } of changes) {
     if (action !== "remove") {
       // One database must not keep the rest of a folder from being restored.
       const other = below === ""
-        ? { path: past.path, advice: "Name another version, or write a copy with --to" }
+        ? { path: past.path, advice: `Name another version, or ${copy}` }
         : undefined;
       await checkIntegrity(files.tree, {
         kept: source.path + below,
@@ -45,7 +46,7 @@ export async function checkDatabases(
           "EBUSY",
           `The journal of the SQLite database ${
             past.path + below
-          } holds changes: close its programs, or add --to NEW for a copy`,
+          } holds changes: close its programs, or ${copy}`,
         );
       }
       // The reason ends with the name of the command.

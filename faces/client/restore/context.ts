@@ -22,4 +22,6 @@ export interface Notices {
   warn(text: string): void;
   /** How the user asks for an exact restore. */
   readonly exactOption?: string;
+  /** How the user asks for a copy, if by an option. */
+  readonly copyOption?: string;
 }

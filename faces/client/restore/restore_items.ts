@@ -23,6 +23,8 @@ export interface RestoreRequest {
   dryRun?: boolean;
   /** The `digest` of the preview that the user has agreed to. */
   digest?: string;
+  /** Restores also where a synced folder is paused or send-only, as for the undo of a deletion that never reached its disk. */
+  volumeOnly?: boolean;
 }
 
 export interface RestoreReport {
@@ -49,15 +51,19 @@ const TORN_REASON = `It is torn in this backup, as a program was rewriting it. $
 
 export async function restoreItems(
   { files, isOwner, aroundCopy }: User,
-  { items, mode = "missing", dryRun, digest: agreed }: RestoreRequest,
+  { items, mode = "missing", dryRun, digest: agreed, volumeOnly }: RestoreRequest,
 ): Promise<RestoreReport> {
   const notes = new Set<string>();
   const note = (text: string) => notes.add(text);
+  const folders = askedFolders(files.tree);
   const job = new RestoreJob({
     files,
     isOwner,
     aroundCopy,
-    folders: askedFolders(files.tree),
+    folders: {
+      ...folders,
+      settle: (path, settling) => folders.settle(path, { ...settling, skipsStopped: volumeOnly }),
+    },
     notices: { note, warn: note },
   });
   checkItems(items);
@@ -86,6 +92,7 @@ export async function restoreItems(
   }
   if (dryRun) { for (const plan of plans) await warnOfThinLoss(job.context, plan); }
   const outcome: Outcome = dryRun ? { changes: planned, skipped: [] } : await carryOut(job, plans);
+  if (outcome.undo && volumeOnly) outcome.undo.volumeOnly = true;
   outcome.skipped = skipped.concat(outcome.skipped);
   if (obstacle !== undefined && plans.length === 0 && skipped.length === 0) {
     outcome.problem = `The volume has these files, but ${obstacle}`;
