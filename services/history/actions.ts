@@ -7,6 +7,7 @@ import { joinPath } from "../../os/mod.ts";
 import { insideOf, pathFollower } from "../../servers/volume/history/moments.ts";
 import { isPartName, ROOT_INO } from "../../state/store/mod.ts";
 import { type Change, type Group, Groups, outermost } from "./groups.ts";
+import { type Row, rowsOf } from "./rows.ts";
 import { changesIn, type Indexed, type Name, type Step, stepsUpTo } from "./steps.ts";
 import { inoAt, type Subject } from "./subject.ts";
 
@@ -65,9 +66,9 @@ class ActionReader {
     }
     /** Only the last removal of a name is offered. */
     const offered = new Set<string>();
-    for (const group of groups.all.filter(isWanted)) {
-      if (this.onlyDeleted) await this.#keepMissing(group, offered);
-      const action = await this.#actionOf(group);
+    for (const row of rowsOf(groups.all.filter(isWanted), ({ path }) => !isHousekeeping(path))) {
+      if (this.onlyDeleted) await this.#keepMissing(row, offered);
+      const action = await this.#actionOf(row);
       if (action.itemCount > 0) page.actions.push(action);
     }
     return page;
@@ -130,7 +131,7 @@ class ActionReader {
     return this.#nodes.size === 0 || name === "here" ? this.ownName : name;
   }
 
-  async #keepMissing({ changes }: Group, offered: Set<string>): Promise<void> {
+  async #keepMissing({ changes }: Row, offered: Set<string>): Promise<void> {
     const { store, names, path: top } = this.subject;
     for (const path of changes.keys()) {
       if (offered.has(path) || inoAt(store, [...names, ...namesOf(path.slice(top.length))])) {
@@ -141,7 +142,7 @@ class ActionReader {
     }
   }
 
-  async #actionOf({ newest: { kind, sec }, oldest, changes }: Group): Promise<Action> {
+  async #actionOf({ newest: { kind, sec }, oldest, changes, overlaps }: Row): Promise<Action> {
     const snap = `/snap/${this.subject.volume}`;
     const items = new Map<Change, ActionItem>();
     const totals = { files: 0, size: 0 };
@@ -165,6 +166,7 @@ class ActionReader {
       time: new Date(sec * 1000).toISOString(),
       node: oldest.node,
       before: folder === undefined ? undefined : `${snap}/@${oldest.from}${folder}`,
+      overlaps,
       ...totals,
       itemCount: items.size,
       items: items.values().take(kind === "removed" ? REMOVED_ITEMS_MAX : ITEMS_MAX).toArray(),

@@ -10,6 +10,8 @@ export interface Change extends Pick<Action, "kind" | "node">, Omit<ActionItem, 
   readonly sec: number;
   /** The last kept record before it. */
   readonly from: number;
+  /** For a new file whose first write came later: the last kept record before that write. */
+  readonly writtenFrom?: number;
   /** Its path from the volume's root at that time. */
   readonly inside: string;
 }
@@ -21,6 +23,8 @@ export interface Group {
   oldest: Change;
   /** By their paths. */
   readonly changes: Map<string, Change>;
+  /** Newest first, with the earlier changes of those paths. */
+  readonly all: Change[];
   hasFolder: boolean;
 }
 
@@ -50,7 +54,13 @@ export class Groups {
       if (later.kind === "changed" && change.kind === "added" && change.size === 0) {
         // A new file is empty until its first write.
         laterGroup.changes.delete(change.path);
-        change = { ...change, size: later.size, source: later.source, node: later.node };
+        change = {
+          ...change,
+          size: later.size,
+          source: later.source,
+          node: later.node,
+          writtenFrom: later.from,
+        };
         numberMin = 0;
       } else if (later.kind !== "changed" || change.kind !== "changed") {
         // The state before the group would otherwise lack this change of one of its own files.
@@ -62,6 +72,7 @@ export class Groups {
         this.#begin(change);
     this.#byPath.set(change.path, group);
     group.changes.getOrInsert(change.path, change);
+    group.all.push(change);
     group.oldest = { ...change, node: change.node ?? group.oldest.node };
     group.hasFolder ||= change.type === "directory";
   }
@@ -72,6 +83,7 @@ export class Groups {
       newest: change,
       oldest: change,
       changes: new Map(),
+      all: [],
       hasFolder: false,
     };
     this.all.push(group);

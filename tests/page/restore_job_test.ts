@@ -156,7 +156,7 @@ Deno.test("history by actions, and restores with each user's rights", async (t) 
         await owner.remove("/data/busy/scan");
       }
       assert.ok((await actionsOf(owner.tree, "/data/busy", {})).next);
-      assert.equal((await owner.actions("/data/busy")).length, 313);
+      assert.equal((await owner.actions("/data/busy")).length, 314);
       await restoreItems(owner, { items: itemsOf((await owner.actions("/data/busy", true)).at(-1)!) });
       assert.equal(await node.read("/data/busy/new/contract"), "old");
     },
@@ -307,7 +307,8 @@ for (const kind of ["backed-up", "thin"]) {
       await node.write("/ctl", "volume retention docs size=0");
       await node.write("/ctl", "volume gc docs");
       assert.deepEqual(await owner.actions("/vol/docs", true), []);
-      const { points: [{ source }] } = await restorePointsOf(owner.tree, path);
+      // A later point may have caught the edit that was taken back.
+      const { source } = (await restorePointsOf(owner.tree, path)).points.at(-1)!;
       const { skipped, problem } = await restoreItems(owner, { items: [{ path, source }] });
       assert.deepEqual([skipped, problem, Deno.readTextFileSync(`${folder}/films/notes`)], [
         [],
