@@ -26,6 +26,7 @@ export type Tour =
   | "verdicts"
   | "history"
   | "photos"
+  | "outcomes"
   | "own folders"
   | "servers, advice and ask"
   | "a pinned folder";

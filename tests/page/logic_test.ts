@@ -5,7 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import * as fc from "fast-check";
 import { diffLines } from "../../faces/page/app/base/diff.ts";
-import { numbered } from "../../faces/page/app/base/paths.ts";
+import { labelled } from "../../faces/page/app/base/paths.ts";
 import { recipeText, stageText } from "../../faces/page/app/base/pipeline.ts";
 import { decode } from "../../faces/page/app/base/text.ts";
 import { sorted } from "../../faces/page/app/folder/order.ts";
@@ -20,6 +20,8 @@ import { nameMatcher as offlineMatcher } from "../../faces/page/app/offline/name
 import { mergeEdits } from "../../faces/page/app/base/merge.ts";
 import { type Request as RestoreRequest, sendInBatches } from "../../faces/page/app/base/restore_batches.ts";
 import { withoutCommands } from "../../faces/page/app/base/continuation.ts";
+import { cursorInJson } from "../../faces/page/app/editor/json_cursor.ts";
+import { cursorInText } from "../../faces/page/app/editor/text_cursor.ts";
 import { TimeLeft } from "../../faces/page/app/upload/time_left.ts";
 import { questionText } from "../../services/folders/sync/backup/continuation_text.ts";
 
@@ -84,11 +86,44 @@ Deno.test("sorted: folders come first, and equal entries go by name", () => {
   assert.equal(sorted(entries, "Name, reversed").map(({ path }) => path).join(), "z,y,b,a10,a2");
 });
 
-Deno.test("numbered: the number stands before the extension", () => {
+Deno.test("labelled: the label stands before the extension", () => {
   assert.deepEqual(
-    ["/a.b/c", "/v1.2.txt", "/a.tar.gz", "/.profile"].map((path) => numbered(path, 2)),
-    ["/a.b/c (2)", "/v1.2 (2).txt", "/a (2).tar.gz", "/.profile (2)"],
+    ["/a.b/c", "/v1.2.txt", "/a.tar.gz", "/.profile", "/v1.2", "/a.7z"].map((path) => labelled(path, 2)),
+    ["/a.b/c (2)", "/v1.2 (2).txt", "/a (2).tar.gz", "/.profile (2)", "/v1.2 (2)", "/a (2).7z"],
   );
+  assert.equal(labelled("/example.org", 2, true), "/example.org (2)");
+});
+
+/** Each pair is a text before and after a change, with `|` for the cursor. */
+function checkCursors(move: typeof cursorInText, pairs: string[][]): void {
+  for (const [before, expected] of pairs) {
+    const after = expected.replace("|", "");
+    const at = move(before.replace("|", ""), after, before.indexOf("|"));
+    assert.equal(`${after.slice(0, at)}|${after.slice(at)}`, expected);
+  }
+}
+
+Deno.test("cursorInText: the cursor stays in its line", () => {
+  checkCursors(cursorInText, [
+    ["a\nb|\n", "new\na\nb|\nnew\n"],
+    ["a\n|b\n", "a\nnew\n|b\n"],
+    ["gone\n😀 b|c\n", "x😀 b|c\n"],
+    ["a\n|", "a\nnew\n|"],
+  ]);
+});
+
+Deno.test("cursorInJson: the cursor stays in its value, or leaves all values", () => {
+  checkCursors(cursorInJson, [
+    ['{"z": "Trip|", "a": "Trip"}', '{\n  "a": "Trip",\n  "z": "Trip|"\n}\n'],
+    ['{"z|": 1, "a": 2}', '{"a": 2, "z|": 1}'],
+    ['{"a": [{"n": "|", "id": 2}]}', '{"a": [{"id": 1, "n": ""}, {"id": 2, "n": "|"}]}'],
+    ['{"a": [1, {"n": "x|", "m": 1}]}', '{"a": [1, {"m": 2, "n": "x|"}]}'],
+    ['{"a": "caf\\u00e9|"}', '{"a": "café|"}'],
+    ['{"a": [1,| 2]}', '{"a": [0, 1,| 2]}'],
+    ['{"b": [|], "a": 1}', '{"a": 1, "b": [|]}'],
+    ['{"b": 12|, "a": 1}', '{"a": 1, "b": 12|}'],
+    ['{"a": ["gone|", "b"]}', '{"a": ["b"]}\n|'],
+  ]);
 });
 
 Deno.test("conflictPath: a volume takes it for a conflict, also of a long name", () => {

@@ -158,6 +158,7 @@ function searchField(): HTMLElement {
   });
   function onsubmit(event: Event): void {
     event.preventDefault();
+    if (input.value.trim() === "") return;
     location.hash = `${link("search")}?${new URLSearchParams({ for: input.value })}`;
   }
   return h("form", { class: "search", role: "search", onsubmit }, input);

@@ -45,7 +45,7 @@ export async function gettingBack(me: Person): Promise<void> {
       await me.press("Restore");
     }
     await me.sees("Restored wedding");
-    if (way === "Undo") await page.getByText("Deleted here").waitFor({ state: "detached" });
+    if (way === "Undo") await page.getByText("still on the disk").waitFor({ state: "detached" });
     assert.equal((await lab.lux9("ls", `${TOP}/wedding`)).trim().split("\n").length, PHOTOS);
     assert.equal([...Deno.readDirSync(`${folder}/wedding`)].length, PHOTOS);
   }
@@ -103,8 +103,8 @@ export async function findingDamage(me: Person): Promise<void> {
   const link = page.getByRole("link", { name: /^Download the backup/ }).first();
   await link.waitFor();
   assert.equal(await incident(), undefined);
-  const [saving] = await Promise.all([page.waitForEvent("download"), link.click()]);
-  await saving.failure();
+  await link.click();
+  await me.sees("scan.tif was not downloaded. The vault lacks its contents, or has them damaged");
   assert.match((await incident()).text, /1 object is changed/);
   await page.goto(lab.url);
   await me.sees(/1 object is changed/);

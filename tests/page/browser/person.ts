@@ -76,11 +76,15 @@ export class Person {
     await this.page.getByRole("dialog").waitFor({ state: "detached" });
   }
 
+  async dismissMessages(): Promise<void> {
+    await this.page.evaluate(() => document.querySelectorAll(".message").forEach((one) => one.remove()));
+  }
+
   /** axe-core finds nothing with all its default rules, and nothing is wider than the screen. */
-  async check(state: string): Promise<void> {
+  async check(state: string, { keepsMessages = false } = {}): Promise<void> {
     const { page } = this;
     // A message may cover a control, or leave while axe looks at it.
-    await page.evaluate(() => document.querySelectorAll(".message").forEach((one) => one.remove()));
+    if (!keepsMessages) await this.dismissMessages();
     if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${this.size}-${state}.png` });
     if (!await page.evaluate("'axe' in window")) await page.evaluate(AXE);
     const audit = () =>

@@ -26,6 +26,10 @@ import {
 import { editingDocuments } from "./documents.ts";
 import { droppingAVersion, findingDamage, gettingBack, mergingEdits } from "./history.ts";
 import { advice, asking, refusedSaves, servers } from "./node_views.ts";
+import * as editors from "./outcomes/editors.ts";
+import * as offlineOutcomes from "./outcomes/offline.ts";
+import * as results from "./outcomes/results.ts";
+import * as syncedFolders from "./outcomes/synced_folders.ts";
 import { overview, verdictsAndRevocation } from "./overview.ts";
 import { ownFolders } from "./own_folders.ts";
 import { Person } from "./person.ts";
@@ -54,6 +58,7 @@ const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>
   "own folders": () => [ownFolders],
   history: () => [gettingBack, droppingAVersion, mergingEdits, findingDamage],
   photos: () => [photos],
+  outcomes: () => [editors, syncedFolders, results, offlineOutcomes].flatMap(({ STEPS }) => STEPS),
   "servers, advice and ask": () => [servers, advice, asking, editingDocuments, refusedSaves],
   "a pinned folder":
     () => [pinning, computingOffline, editingOffline, comingBack, silentNode, anotherUser, refusedEdit],

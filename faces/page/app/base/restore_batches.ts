@@ -4,6 +4,7 @@ export interface Request {
   readonly items: readonly { readonly path: string; readonly source: string }[];
   readonly mode?: "missing" | "replace" | "exact";
   readonly digest?: string;
+  readonly volumeOnly?: boolean;
 }
 
 export interface Report {

@@ -1,13 +1,14 @@
 /** The actions of a listing, which loads them on first use. */
 import { type FileInfo, fileUrl, hasStatus, post, request, write } from "../base/api.ts";
 import { h } from "../base/dom.ts";
-import { join, link, parentOf } from "../base/paths.ts";
+import { join, link, parentOf, stemOf } from "../base/paths.ts";
 import { plural, visible } from "../base/words.ts";
 import { askName, dialog } from "../parts/dialog.ts";
+import { reportChange } from "../parts/report_change.ts";
 import { chooseFolder } from "./choose_folder.ts";
 import { freePath, type Target, targetChooser } from "./clashes.ts";
 import { withProgress } from "./progress.ts";
-import { deletionText, heldDeletion, syncWarning } from "./warnings.ts";
+import { deletionText, syncWarning } from "./warnings.ts";
 import { undoDeletion } from "./undo_deletion.ts";
 
 export { share } from "./share.ts";
@@ -16,13 +17,19 @@ const nameOfAll = (entries: readonly FileInfo[]): string =>
   entries.length === 1 ? visible(entries[0].name) : plural(entries.length, "item");
 
 export function newFolder(folder: string): Promise<boolean> {
-  return askName("New folder", "Create", "", (name) => post("mkdir", { path: join(folder, name) }));
+  return askName("New folder", "Create", "", async (name) => {
+    const path = join(folder, name);
+    await post("mkdir", { path });
+    reportChange("Created", [path], { isQuiet: true });
+  });
 }
 
 export function newFile(folder: string): Promise<boolean> {
   return askName("New file", "Create", "", async (name) => {
-    await write(join(folder, name), "");
-    location.hash = link("files", join(folder, name));
+    const path = join(folder, name);
+    await write(path, "");
+    location.hash = link("files", path);
+    reportChange("Created", [path], { isQuiet: true });
   });
 }
 
@@ -31,11 +38,13 @@ export async function rename(entry: FileInfo): Promise<string | undefined> {
   const { path: from, name, type } = entry;
   const warning = type === "directory" ? await syncWarning([entry], "Renaming") : undefined;
   // Typing replaces the selected stem, and leaves the extension.
-  const stem = type === "directory" ? name : name.replace(/(?<=.)(\.tar)?\.[^.\s]+(\.fn)?$/, "");
+  const stem = type === "directory" ? name : stemOf(name.replace(/(?<=.)\.fn$/, ""));
   let to = from;
   async function act(typed: string): Promise<void> {
     to = join(parentOf(from), typed);
-    if (to !== from) await post("move", { from, to, overwrite: false, force: warning && true });
+    if (to === from) return;
+    await post("move", { from, to, overwrite: false, force: warning && true });
+    if (!warning) reportChange("Renamed", [to], { isQuiet: true });
   }
   const verb = warning ? "Rename anyway" : "Rename";
   return await askName(`Rename ${visible(name)}`, verb, name, act, warning, stem.length) ? to : undefined;
@@ -52,8 +61,9 @@ export async function remove(entries: readonly FileInfo[]): Promise<boolean> {
   );
   return isAgreed && await withProgress({
     undo: await undoDeletion(outermost(entries), nameOfAll(entries)),
-    // The check scans the synced folder, which is too slow for every single file.
-    check: !warning && (hasFolder || entries.length > 1) ? () => heldDeletion(entries) : undefined,
+    // The user knows that this stops the sync.
+    paths: warning ? [] : entries.map(({ path }) => path),
+    deletion: hasFolder || entries.length > 1 ? "large" : "small",
     words: { job: "deletion", done: "Deleted", noun: "item" },
     items: outermost(entries),
     cancel: new AbortController(),
@@ -85,13 +95,14 @@ export async function transfer(
   return await withProgress({
     words: { job: verb, done, noun: "item" },
     items: outermost(entries).filter((entry) => !isOutput(entry)),
+    paths: warning ? [] : [to, ...verb === "move" ? paths : []],
     cancel,
     async act(entry) {
       const { path, name } = entry;
       const wanted = join(to, name);
       const target: Target | false | undefined = wanted !== path
         ? await chooseTarget(wanted, entry)
-        : verb === "copy" && { path: await freePath(path) };
+        : verb === "copy" && { path: await freePath(path, entry.type === "directory") };
       if (!target) return "skipped";
       // A move leaves its source too: both paths may show one file, as in a folder that is both served and synced.
       if (target.isIdentical) return "identical";

@@ -1,7 +1,8 @@
 import { type FileInfo, find } from "../base/api.ts";
 import { div, h, span } from "../base/dom.ts";
-import { numbered, parentOf } from "../base/paths.ts";
+import { labelled, parentOf } from "../base/paths.ts";
 import { plural, sizeText, timeText, visible } from "../base/words.ts";
+import { lastModifiedMs } from "../base/last_modified.ts";
 import { dialog } from "../parts/dialog.ts";
 import { hasSameContents } from "./same_contents.ts";
 
@@ -63,7 +64,7 @@ export function targetChooser(
     }
     choice ??= await ask(old, source, mayReplace);
     if (choice === "skip") return undefined;
-    return choice === "replace" ? { path, old } : { path: await freePath(path) };
+    return choice === "replace" ? { path, old } : { path: await freePath(path, isFolder(source)) };
   };
 }
 
@@ -97,7 +98,7 @@ function facts(title: string, own: Source, other: Source): HTMLElement {
 }
 
 function modifiedMs(source: Source): number {
-  return source instanceof File ? source.lastModified : Date.parse(source.modified);
+  return source instanceof File ? lastModifiedMs(source) : Date.parse(source.modified);
 }
 
 function isFolder(source: Source): boolean {
@@ -105,8 +106,9 @@ function isFolder(source: Source): boolean {
 }
 
 /** The first of `name (2).txt`, `name (3).txt`, … that is not taken. */
-export async function freePath(path: string): Promise<string> {
+export async function freePath(path: string, isFolder: boolean): Promise<string> {
   for (let count = 2;; count++) {
-    if (!await find(numbered(path, count), undefined, { follow: false })) return numbered(path, count);
+    const free = labelled(path, count, isFolder);
+    if (!await find(free, undefined, { follow: false })) return free;
   }
 }

@@ -1,17 +1,16 @@
-import { type Child, div, h, span } from "../base/dom.ts";
+import { div, h, span } from "../base/dom.ts";
 import { plural, visible } from "../base/words.ts";
-import { failureToast, iconButton, lastingToast, messageOf, toast, toasts } from "../parts/controls.ts";
+import { failureToast, iconButton, messageOf, toasts } from "../parts/controls.ts";
+import { type ChangeOptions, reportChange } from "../parts/report_change.ts";
 import { identicalText } from "./clashes.ts";
 
-export interface Job<Item> {
+export interface Job<Item> extends Pick<ChangeOptions, "deletion" | "undo"> {
   /** As in "The upload stopped" and "Uploaded 3 files". */
   readonly words: { readonly job: string; readonly done: string; readonly noun: string };
   readonly items: readonly Item[];
   readonly cancel: AbortController;
-  /** A button for the last message, which then stays. */
-  readonly undo?: HTMLElement;
-  /** Says what is left undone after the last item, if anything. */
-  check?(): Promise<Child>;
+  /** The paths that the job changes. */
+  readonly paths: readonly string[];
   /** An item's share of the progress bar. Default: 1. */
   weight?(item: Item): number;
   /** `onProgress` takes the part of the item's weight that is done. */
@@ -23,7 +22,7 @@ export interface Job<Item> {
 
 /** Works through items with a progress bar, also while the person looks at other views. Returns whether it reached the end. */
 export async function withProgress<Item extends { readonly name: string }>(
-  { words, items, cancel, undo, check, weight = () => 1, act }: Job<Item>,
+  { words, items, cancel, paths, deletion, undo, weight = () => 1, act }: Job<Item>,
 ): Promise<boolean> {
   const label = span("");
   const bar = h("progress", {
@@ -47,21 +46,18 @@ export async function withProgress<Item extends { readonly name: string }>(
       counts[await act(item, (done) => bar.value = before + done)]++;
       bar.value = before += weight(item);
     }
-    const summary = [
-      `${words.done} ${plural(counts.done, words.noun)}`,
-      counts.skipped > 0 && `, skipped ${counts.skipped.toLocaleString()}`,
-      identicalText(counts.identical),
-    ];
-    const undone = await check?.();
-    if (undone) failureToast(div("row spread", undone, undo));
-    else if (undo) lastingToast(div("row spread", summary, undo));
-    else toast(summary);
+    const skipped = counts.skipped > 0 ? `, skipped ${counts.skipped.toLocaleString()}` : "";
+    await reportChange(`${words.done} ${plural(counts.done, words.noun)}`, counts.done > 0 ? paths : [], {
+      details: skipped + identicalText(counts.identical),
+      deletion,
+      undo,
+    });
     return true;
   } catch (thrown) {
     failureToast(
       `The ${words.job} stopped at ${label.textContent}, after ${plural(counts.done, words.noun)}. `,
       !cancel.signal.aborted && messageOf(thrown),
-      undo,
+      undo?.(false),
     );
     return false;
   } finally {

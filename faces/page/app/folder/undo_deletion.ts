@@ -1,12 +1,13 @@
 import { apiUrl, type FileInfo, request } from "../base/api.ts";
 import { parentOf } from "../base/paths.ts";
+import type { ChangeOptions } from "../parts/report_change.ts";
 import { restore, undoButton } from "../parts/restore.ts";
 
-/** Call it before deleting. It notes the present state, and returns a button that brings exactly that back; none without history. */
+/** Call it before deleting. It notes the present state, and returns the maker of a button that brings exactly that back; none without history. */
 export async function undoDeletion(
   entries: readonly FileInfo[],
   what: string,
-): Promise<HTMLElement | undefined> {
+): Promise<ChangeOptions["undo"]> {
   const states = new Map<string, string | undefined>();
   const paths = new Set(entries.map(({ path }) => path));
   const items: { path: string; source: string }[] = [];
@@ -19,7 +20,7 @@ export async function undoDeletion(
       items.push({ path, source: `${states.get(folder)}/${name}` });
     }
   }
-  return undoButton(() => restore({ items }, what));
+  return (volumeOnly) => undoButton(() => restore({ items, volumeOnly }, what));
 }
 
 async function presentState(path: string): Promise<string | undefined> {

@@ -1,9 +1,8 @@
-import { type FileInfo, hasStatus, post } from "../base/api.ts";
-import { type Child, h } from "../base/dom.ts";
-import { isWithin, link } from "../base/paths.ts";
+import { type FileInfo, hasStatus } from "../base/api.ts";
+import { h } from "../base/dom.ts";
+import { isWithin } from "../base/paths.ts";
 import { placeOf, readPlaces } from "../base/places.ts";
 import { visible } from "../base/words.ts";
-import { linkButton } from "../parts/controls.ts";
 
 /** A warning if an entry is the top of a synced folder, or lies above one. The node changes those only with `force`. */
 export async function syncWarning(
@@ -34,23 +33,4 @@ export function deletionText(entries: readonly FileInfo[]): string {
   return histories.every((one) => one === false)
     ? "This folder keeps no history, so you cannot undo this."
     : "Some of this may have no history, and would be gone for good.";
-}
-
-/** Call it after deleting. It says so if a synced folder keeps the files, as it does until a large deletion is confirmed. */
-export async function heldDeletion(entries: readonly FileInfo[]): Promise<Child> {
-  for (const [place, [{ path }]] of Map.groupBy(entries, ({ path }) => placeOf(path))) {
-    if (place?.kind !== "synced") continue;
-    // Offline, the deletion itself still waits.
-    const { problem } = await post<{ problem?: string }>("history/settle", { path }).catch(() => ({
-      problem: undefined,
-    }));
-    if (problem === undefined) continue;
-    const decide = linkButton("alert", "Decide in Overview", link("overview"));
-    // Overview shows the present state, and this message would outlast the decision.
-    decide.onclick = () => decide.closest(".toast")?.remove();
-    return [
-      visible(`Deleted here, but the files are still on the disk: ${problem}. `),
-      place.folder !== undefined && decide,
-    ];
-  }
 }

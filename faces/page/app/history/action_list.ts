@@ -23,6 +23,7 @@ interface Action {
   readonly time: string;
   readonly node?: string;
   readonly before?: string;
+  readonly overlaps?: boolean;
   readonly files: number;
   readonly size: number;
   readonly itemCount: number;
@@ -117,7 +118,7 @@ function actionRow(action: Action, context: ViewContext, onlyDeleted: boolean): 
   const isOneFile = itemCount === 1 && first.type !== "directory";
   const facts = [time, node, !isOneFile && files > 0 && plural(files, "file"), files > 0 && sizeText(size)];
   const { verb, symbol } = KINDS[kind];
-  const beforeLink = !onlyDeleted && before &&
+  const beforeLink = !onlyDeleted && !action.overlaps && before &&
     h(
       "a",
       { class: "past-link", href: earlierLink(path, before, `As it was before the change of ${time}`) },

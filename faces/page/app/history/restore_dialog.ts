@@ -95,7 +95,8 @@ async function askCopy({ what, state, items: [{ path, source }] }: RestoreChoice
   const folder = await chooseFolder(`Put a copy of ${what}`, "Copy here", start, []);
   if (folder === undefined) return;
   const wanted = join(folder, nameOf(path));
-  const target = await find(wanted, undefined, { follow: false }) ? await freePath(wanted) : wanted;
+  const isFolder = (await find(source))?.type === "directory";
+  const target = await find(wanted, undefined, { follow: false }) ? await freePath(wanted, isFolder) : wanted;
   await askRestore({ what: visible(target), state, items: [{ path: target, source }] });
 }
 

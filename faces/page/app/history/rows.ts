@@ -5,6 +5,7 @@ import { link, nameOf } from "../base/paths.ts";
 import { visible } from "../base/words.ts";
 import { button } from "../parts/controls.ts";
 import { icon, type IconName } from "../parts/icon.ts";
+import { downloadWhole } from "./download_whole.ts";
 import { askRestore, type RestoreChoice } from "./restore_dialog.ts";
 
 export function row(
@@ -38,6 +39,7 @@ export function downloadLink(
     download: nameOf(path),
     "aria-label": `Download ${what}`,
     title: "Download",
+    onclick: type === "file" ? (event: Event) => downloadWhole(event, source, nameOf(path)) : undefined,
   }, icon("download"));
 }
 

@@ -3,9 +3,11 @@ import { apiUrl, connection, isOffline, request, setStandIn } from "../base/api.
 import { announce, onChange } from "../base/changes.ts";
 import { h } from "../base/dom.ts";
 import { isWithin, link } from "../base/paths.ts";
+import { saveBlob } from "../base/save_blob.ts";
 import { plural } from "../base/words.ts";
 import { failureToast } from "../parts/controls.ts";
 import { setCount } from "../parts/navigation.ts";
+import { reportChange } from "../parts/report_change.ts";
 import { copyFolder } from "./copy_folder.ts";
 import { getFromNode, ignoreStatus } from "./node_calls.ts";
 import { sendEdits } from "./send_edits.ts";
@@ -15,7 +17,6 @@ import { setPinning } from "./users.ts";
 import { keepWorkerFiles } from "./worker.ts";
 
 const RETRY_MS = 60_000;
-const SAVING_MS = 60_000;
 let instance: Pinned | undefined;
 
 export const pinnedOf = (user: string): Pinned => instance ??= new Pinned(user);
@@ -29,7 +30,10 @@ class Pinned extends EventTarget {
 
   constructor(user: string) {
     super();
-    this.store = new Store(user);
+    this.store = new Store(user, () => {
+      failureToast("The browser has deleted the offline folders, with any edits that were waiting there");
+      this.#follow().then(() => this.#show([]));
+    });
     this.#tabs = new BroadcastChannel(this.store.name);
     this.#tabs.onmessage = ({ data }) => this.#show(data);
     setStandIn(standInFor(this.store, (paths) => {
@@ -80,13 +84,24 @@ class Pinned extends EventTarget {
       // Another user may have signed in from another tab.
       if ((await getFromNode<{ user: string }>("session")).user !== this.store.user) return;
       // A refused write may itself cause events in its folder, so events do not bring it up again.
-      const notices = await sendEdits(this.store, only === undefined, () => this.#changed());
+      const { paths, notices, refusals } = await sendEdits(
+        this.store,
+        only === undefined,
+        () => this.#changed(),
+      );
       if (notices.length > 0) {
         failureToast(
           `${plural(notices.length, "offline edit")} met other changes. `,
           h("a", { href: link("pinned") }, "See what happened"),
         );
       }
+      if (refusals > 0) {
+        failureToast(
+          `The node refused ${plural(refusals, "offline edit")}. `,
+          h("a", { href: link("pinned") }, "See why"),
+        );
+      }
+      if (paths.length > 0 && !isOffline()) reportChange("Offline edits arrived", paths, { isQuiet: true });
       for (const { path } of await this.store.pins()) {
         if (only !== undefined && path !== only) continue;
         await copyFolder(
@@ -136,14 +151,7 @@ async function keepTranslators(): Promise<Pin["translators"]> {
 async function saveFromCopy(event: MouseEvent): Promise<void> {
   const clicked = (event.target as Element).closest<HTMLAnchorElement>("a[download]");
   const url = clicked?.getAttribute("href");
-  if (!isOffline() || !url?.startsWith(apiUrl(""))) return;
+  if (event.defaultPrevented || !isOffline() || !url?.startsWith(apiUrl(""))) return;
   event.preventDefault();
   saveBlob(await (await request(url)).blob(), clicked!.download);
-}
-
-export function saveBlob(blob: Blob, name: string): void {
-  // With its own type, a user's HTML would be a page of this origin.
-  const href = URL.createObjectURL(new Blob([blob], { type: "application/octet-stream" }));
-  h("a", { href, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(href), SAVING_MS);
 }

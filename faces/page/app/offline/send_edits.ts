@@ -3,7 +3,7 @@
  * since the answer to the first time can get lost.
  */
 import { ApiError, type FileInfo, fileUrl, requestNode } from "../base/api.ts";
-import { isWithin, nameOf, numbered, parentOf } from "../base/paths.ts";
+import { isWithin, labelled, nameOf, parentOf } from "../base/paths.ts";
 import { messageOf } from "../parts/controls.ts";
 import { conflictPath } from "./conflict_path.ts";
 import { download, getFromNode, ignoreStatus, postToNode } from "./node_calls.ts";
@@ -14,20 +14,28 @@ import { perform } from "./worker.ts";
 type Result = (Notice & { readonly movedTo?: string }) | undefined;
 type Kind<Name> = Extract<Edit, { kind: Name }>;
 
+interface Sent {
+  /** Of the edits that the node has taken. */
+  readonly paths: string[];
+  readonly notices: Notice[];
+  /** The number of edits that the node has refused for the first time. */
+  refusals: number;
+}
+
 /** Somebody may write between our read and our write. After this many times the edit becomes a conflict. */
 const TRIES_MAX = 4;
 
-/** An edit that the node refuses stays, with the reason, and so do later edits of its paths. Returns the new notices. */
+/** An edit that the node refuses stays, with the reason, and so do later edits of its paths. */
 export async function sendEdits(
   store: Store,
   retriesRefused: boolean,
   onProgress: () => void,
-): Promise<Notice[]> {
-  const notices: Notice[] = [];
+): Promise<Sent> {
+  const sent: Sent = { paths: [], notices: [], refusals: 0 };
   const held: Edit[] = [];
   for (let key = 0;;) {
     const edit: Edit | undefined = await store.editAfter(key);
-    if (!edit) return notices;
+    if (!edit) return sent;
     key = edit.key!;
     if (
       edit.trouble && !retriesRefused || held.some((one) => pathsOf(edit).some((path) => touches(one, path)))
@@ -38,10 +46,12 @@ export async function sendEdits(
     try {
       const result = await send(edit);
       await finish(store, edit, result);
-      if (result) notices.push(result);
+      sent.paths.push(...pathsOf(edit));
+      if (result) sent.notices.push(result);
     } catch (thrown) {
       if (thrown instanceof ApiError && [0, 401, 407].includes(thrown.status)) throw thrown;
       held.push(edit);
+      if (!edit.trouble) sent.refusals++;
       await store.change(async ({ edits }) => {
         if (await resultOf(edits.getKey(key))) edits.put({ ...edit, trouble: messageOf(thrown) });
       });
@@ -115,11 +125,12 @@ async function write({ path, blob, modified, base, id }: Kind<"write">): Promise
 }
 
 async function move({ path, to }: Kind<"move">): Promise<Result> {
-  if (!await find(path)) {
+  const source = await find(path);
+  if (!source) {
     return await find(to) ? undefined : { path, text: "was not moved: it was removed or moved meanwhile" };
   }
   let free = to;
-  for (let count = 2; await find(free); count++) free = numbered(to, count);
+  for (let count = 2; await find(free); count++) free = labelled(to, count, source.type === "directory");
   await postToNode("mkdir", { path: parentOf(free), parents: true });
   await postToNode("move", { from: path, to: free });
   return free === to

@@ -43,6 +43,8 @@ export interface Notice {
 }
 
 export const FILE_BYTES_MAX = 32_000_000;
+const REOPENS_MAX = 50;
+const REOPEN_MS = 200;
 const TABLES = ["pins", "copies", "edits", "notices"] as const;
 export type Tables = Record<typeof TABLES[number], IDBObjectStore>;
 
@@ -50,19 +52,15 @@ export type Tables = Record<typeof TABLES[number], IDBObjectStore>;
 export class Store {
   readonly user: string;
   readonly name: string;
-  readonly #database: Promise<IDBDatabase>;
+  readonly #onEvicted?: () => void;
+  #database: Promise<IDBDatabase>;
 
-  constructor(user: string) {
+  /** `onEvicted` is called when the browser has deleted the database. The store then goes on with an empty one. */
+  constructor(user: string, onEvicted?: () => void) {
     this.user = user;
     this.name = `lux9-pinned${BASE} ${user}`;
-    const opening = indexedDB.open(this.name, 1);
-    opening.onupgradeneeded = () => {
-      for (const name of ["pins", "copies"]) opening.result.createObjectStore(name, { keyPath: "path" });
-      for (const name of ["edits", "notices"]) {
-        opening.result.createObjectStore(name, { keyPath: "key", autoIncrement: true });
-      }
-    };
-    this.#database = resultOf(opening);
+    this.#onEvicted = onEvicted;
+    this.#database = this.#open();
   }
 
   pins = (): Promise<Pin[]> => this.#read("pins", (table) => table.getAll());
@@ -98,6 +96,35 @@ export class Store {
       throw thrown;
     }
     return await failure.then((error) => error ? Promise.reject(error) : result);
+  }
+
+  async #open(): Promise<IDBDatabase> {
+    const opening = indexedDB.open(this.name, 1);
+    opening.onupgradeneeded = () => {
+      for (const name of ["pins", "copies"]) opening.result.createObjectStore(name, { keyPath: "path" });
+      for (const name of ["edits", "notices"]) {
+        opening.result.createObjectStore(name, { keyPath: "key", autoIncrement: true });
+      }
+    };
+    const database = await resultOf(opening);
+    // This event comes only when the browser has closed the database by force.
+    database.onclose = () => {
+      this.#database = this.#reopen();
+      this.#onEvicted?.();
+    };
+    return database;
+  }
+
+  /** The browser aborts an open until it has finished deleting. */
+  async #reopen(): Promise<IDBDatabase> {
+    for (let tries = 1;; tries++) {
+      try {
+        return await this.#open();
+      } catch (thrown) {
+        if (tries === REOPENS_MAX) throw thrown;
+        await new Promise((wake) => setTimeout(wake, REOPEN_MS));
+      }
+    }
   }
 
   async #read<T>(name: keyof Tables, ask: (table: IDBObjectStore) => IDBRequest<T>): Promise<T> {

@@ -5,6 +5,7 @@ import { icon, type IconName } from "./icon.ts";
 import { listedPlaces, onlyFolder, placeOf } from "../base/places.ts";
 
 const TOAST_MS = 5000;
+const UNDOS_MAX = 3;
 export const toasts = h("aside", { class: "toasts", "aria-label": "Messages", "aria-live": "polite" });
 
 export const messageOf = (thrown: unknown): string =>
@@ -25,9 +26,15 @@ export function failureToast(...content: Child[]): HTMLElement {
   return shown;
 }
 
+/** Has the Undo of a deletion, so later messages leave it, except that only the last few of its kind stay. */
+export function undoToast(...content: Child[]): void {
+  lastingToast(content).classList.add("undoable");
+  for (const old of [...toasts.querySelectorAll(".undoable")].slice(0, -UNDOS_MAX)) old.remove();
+}
+
 /** Stays until the next message. */
 export function lastingToast(...content: Child[]): HTMLElement {
-  toasts.querySelector(".message:not(.failed)")?.remove();
+  toasts.querySelector(".message:not(.failed, .undoable)")?.remove();
   const shown = div(
     "toast message",
     span("grow", content),

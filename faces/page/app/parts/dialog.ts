@@ -44,6 +44,18 @@ export function dialog(
   });
 }
 
+/** As `dialog`, but the chosen action runs when the dialog has closed, so it may open the next one. */
+export async function choose(
+  title: string,
+  content: Child,
+  actions: Record<string, () => unknown>,
+): Promise<void> {
+  let chosen: (() => unknown) | undefined;
+  const choices = Object.entries(actions).map(([label, act]) => [label, () => void (chosen = act)]);
+  await dialog(title, content, Object.fromEntries(choices));
+  await chosen?.();
+}
+
 export function askName(
   title: string,
   verb: string,
@@ -64,7 +76,10 @@ export function askName(
     typeof hint === "string" ? h("p", { class: "muted" }, hint) : hint,
   ], {
     [verb]() {
-      if (/^\.{0,2}$|\//.test(input.value)) throw new Error("Write a name without a slash");
+      if (input.value.trim() === "") throw new Error("Write a name");
+      if (/^\.{1,2}$|\//.test(input.value)) {
+        throw new Error("Write a name without a slash, other than . and ..");
+      }
       return act(input.value);
     },
   });

@@ -93,19 +93,24 @@ async function media(path: string, name: string, signal: AbortSignal): Promise<C
     signal.addEventListener("abort", () => URL.revokeObjectURL(src));
     return h("iframe", { src, title: name });
   }
-  // A blob: address has the page's origin, which an SVG opened in a new tab must not get. A data: address has none.
-  const reader = new FileReader();
-  reader.readAsDataURL(new Blob([bytes], { type: `image/${extension === "svg" ? "svg+xml" : extension}` }));
-  await new Promise((done) => reader.onloadend = done);
+  const src = await pictureUrl(bytes, `image/${extension === "svg" ? "svg+xml" : extension}`);
   signal.throwIfAborted();
   const reason = /^hei/.test(extension)
     ? "This browser cannot show HEIC pictures"
     : "This picture cannot be read";
   const picture = h("img", {
     class: "picture",
-    src: String(reader.result),
+    src,
     alt: name,
     onerror: (): void => picture.replaceWith(empty("file", reason, "Download it to open it.")),
   });
   return picture;
+}
+
+/** A blob: address has the page's origin, which an SVG opened in a new tab must not get. A data: address has none. */
+export async function pictureUrl(bytes: Uint8Array<ArrayBuffer>, type: string): Promise<string> {
+  const reader = new FileReader();
+  reader.readAsDataURL(new Blob([bytes], { type }));
+  await new Promise((done) => reader.onloadend = done);
+  return String(reader.result);
 }

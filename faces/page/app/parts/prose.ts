@@ -7,6 +7,10 @@ const PLAIN = new Set(
   `p br hr ul li blockquote pre code em strong del sup sub table caption thead tbody tfoot tr b i s ins kbd samp var
   mark small q dl dt dd div figure figcaption summary ruby rt rp`.split(/\s+/),
 );
+/** These become a plain block, so that their texts do not run together. */
+const BLOCKS = new Set(
+  "address article aside center fieldset footer header hgroup legend main menu nav search section".split(" "),
+);
 const TREE = "tree:";
 
 /**
@@ -29,6 +33,7 @@ export function prose(html: string, path: string): HTMLElement {
   function element(node: HTMLElement, children: Child): HTMLElement {
     const tag = node.localName;
     if (PLAIN.has(tag)) return h(tag as "p", {}, children);
+    if (BLOCKS.has(tag)) return h("div", {}, children);
     // The view has the h1.
     if (/^h[1-6]$/.test(tag)) return h(`h${Math.min(6, Number(tag[1]) + 1)}` as "h2", {}, children);
     if (node instanceof HTMLOListElement) return h("ol", { start: node.start }, children);

@@ -2,6 +2,7 @@
 import { hasStatus, post } from "../base/api.ts";
 import { announce } from "../base/changes.ts";
 import { type Child, div, h } from "../base/dom.ts";
+import { link, parentOf } from "../base/paths.ts";
 import { type Report, type Request, sendInBatches } from "../base/restore_batches.ts";
 import { plural, visible } from "../base/words.ts";
 import { button, failureToast, lastingToast, toasts } from "./controls.ts";
@@ -11,6 +12,18 @@ export async function restore(request: Request, what: string): Promise<void> {
   const report = await send(request);
   const undo = report.undo &&
     undoButton(async () => tell(await send(report.undo!), "Undone", "Not everything was undone"));
+  // A preview has named the newer files that stay, but an Undo has none.
+  if (request.digest === undefined && report.counts.kept > 0) {
+    const { kept } = report.counts;
+    const [{ path }] = request.items;
+    const history = link("time", request.items.length === 1 ? path : parentOf(path));
+    const names = kept === 1 ? "a newer file has the same name" : `${kept} newer files have the same names`;
+    failureToast(
+      `${undo ? `Not all of ${what} is back` : `${what} is not back`}: ${names}. `,
+      h("a", { href: history }, "Open History"),
+    );
+    if (report.problem === undefined && report.counts.skipped === 0) return;
+  }
   tell(report, undo ? `Restored ${what}` : "Nothing had to be restored", `Not all of ${what} is back`, undo);
 }
 

@@ -6,11 +6,14 @@ import { plural, sizeText, visible } from "../base/words.ts";
 import { identicalText } from "../folder/clashes.ts";
 import { button, iconButton, scroller, toast, toasts } from "../parts/controls.ts";
 import { fileName } from "../parts/file_name.ts";
+import { reportChange, reportWaiting } from "../parts/report_change.ts";
 import { TimeLeft } from "./time_left.ts";
 
 export interface Tally {
   files: number;
   done: number;
+  /** An offline folder has taken these files, and the node does not have them yet. */
+  waiting: number;
   skipped: number;
   /** The node has these files already, with the same contents. */
   identical: number;
@@ -19,6 +22,8 @@ export interface Tally {
   sentBytes: number;
   /** The file that was sent last. */
   path: string;
+  /** The folders of the files that are done. */
+  readonly folders: Set<string>;
 }
 
 const DRAW_MS = 500;
@@ -47,9 +52,9 @@ export function showProgress(tally: Readonly<Tally>, cancel: () => void): () => 
   }
 
   function draw(): void {
-    const { files, done, skipped, identical, failed, bytes, sentBytes, path } = tally;
+    const { files, done, waiting, skipped, identical, failed, bytes, sentBytes, path } = tally;
     title.textContent = `Uploading ${
-      Math.min(files, done + skipped + identical + failed + 1).toLocaleString()
+      Math.min(files, done + waiting + skipped + identical + failed + 1).toLocaleString()
     } of ${plural(files, "file")}`;
     fill(name, fileName(visible(nameOf(path))));
     bar.value = sentBytes / (bytes || 1);
@@ -65,18 +70,22 @@ export function showProgress(tally: Readonly<Tally>, cancel: () => void): () => 
     clearInterval(timer);
     awake?.then((lock) => lock?.release());
     element.remove();
-    const { files, done, skipped, identical, failed } = tally;
+    const { files, done, waiting, skipped, identical, failed, folders } = tally;
     if (failed > 0 && failed === files) return;
     const others = Object.entries({
       skipped,
       failed,
-      cancelled: files - done - skipped - identical - failed,
+      cancelled: files - done - waiting - skipped - identical - failed,
     });
-    toast(
-      `Uploaded ${plural(done, "file")}`,
-      others.map(([word, count]) => count > 0 && `, ${word} ${count.toLocaleString()}`),
-      identicalText(identical),
-    );
+    const details = others.map(([word, count]) => count > 0 ? `, ${word} ${count.toLocaleString()}` : "")
+      .join("") + identicalText(identical);
+    const uploaded = done > 0 ? `, uploaded ${done.toLocaleString()}` : "";
+    if (waiting > 0 && isOffline()) {
+      reportWaiting(
+        `Stored ${plural(waiting, "file")} on this device, until the node is back${uploaded}${details}`,
+      );
+    } else if (waiting > 0) toast(`Sending ${plural(waiting, "file")} from this device${uploaded}${details}`);
+    else reportChange(`Uploaded ${plural(done, "file")}`, isOffline() ? [] : [...folders], { details });
   };
 }
 

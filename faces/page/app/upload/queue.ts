@@ -49,12 +49,14 @@ class Queue {
   readonly #tally: Tally = {
     files: 0,
     done: 0,
+    waiting: 0,
     skipped: 0,
     identical: 0,
     failed: 0,
     bytes: 0,
     sentBytes: 0,
     path: "",
+    folders: new Set(),
   };
   readonly #endProgress = showProgress(this.#tally, () => this.#cancel.abort());
   readonly #waiting: [Entry, Batch][] = [];
@@ -100,9 +102,10 @@ class Queue {
       const target = await preparing;
       if (target?.isIdentical) tally.identical++;
       else if (file && target) {
-        await send({ path: target.path, etag: target.old?.etag, file, signal, onProgress });
+        const outcome = await send({ path: target.path, etag: target.old?.etag, file, signal, onProgress });
         onProgress(file.size);
-        tally.done++;
+        tally[outcome]++;
+        if (outcome === "done") tally.folders.add(parentOf(target.path));
       } else if (file) tally.skipped++;
       announce([parentOf(entry.path)]);
     } catch (thrown) {
@@ -133,10 +136,16 @@ async function prepare({ path, file }: Entry, { signal, chooseTarget }: Batch): 
   }
 }
 
-async function send(upload: Upload): Promise<void> {
-  if (!isOffline()) return await sender.send(upload);
+async function send(upload: Upload): Promise<"done" | "waiting"> {
+  const sendToNode = () => sender.send(upload).then(() => "done" as const);
+  if (!isOffline()) return await sendToNode();
   // A folder that is kept offline takes the file now. Other files, and those too large for it, wait for the node.
   const { file: body, signal } = upload;
-  await request(apiUrl(putRoute(upload)), { method: "PUT", headers: conditionOf(upload), body, signal })
-    .catch(() => sender.send(upload));
+  return await request(apiUrl(putRoute(upload)), {
+    method: "PUT",
+    headers: conditionOf(upload),
+    body,
+    signal,
+  })
+    .then(() => isOffline() ? "waiting" : "done", sendToNode);
 }

@@ -3,6 +3,7 @@
  * goes by tus (https://tus.io/protocols/resumable-upload). Either way the file appears whole or not at all.
  * This module uses nothing of the page, so that tests run it without a browser.
  */
+import { lastModifiedMs } from "../base/last_modified.ts";
 import { encodePath } from "../base/paths.ts";
 import { sizeText } from "../base/words.ts";
 
@@ -227,7 +228,7 @@ export function conditionOf({ etag }: Upload): Record<string, string> {
   return etag ? { "If-Match": etag } : { "If-None-Match": "*" };
 }
 
-const modifiedOf = (file: File): string => new Date(file.lastModified).toISOString();
+const modifiedOf = (file: File): string => new Date(lastModifiedMs(file)).toISOString();
 
 function offsetOf({ headers }: Response): number {
   const text = headers.get("Upload-Offset") ?? "";

@@ -1,4 +1,4 @@
-import { type FileInfo, fileUrl, find, get, runUrl, write } from "../base/api.ts";
+import { apiUrl, type FileInfo, fileUrl, find, get, runUrl, write } from "../base/api.ts";
 import { onChange } from "../base/changes.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
 import { rewriteAddress } from "../base/history.ts";
@@ -7,10 +7,11 @@ import { recipeText, type Stage, stageText } from "../base/pipeline.ts";
 import { latest, type View, type ViewContext } from "../base/view.ts";
 import { shellWord, visible } from "../base/words.ts";
 import { listing } from "../folder/listing.ts";
-import { button, copyable, iconButton, lastingToast, linkButton, pathHeading } from "../parts/controls.ts";
-import { askName } from "../parts/dialog.ts";
+import { button, copyable, iconButton, linkButton, pathHeading } from "../parts/controls.ts";
+import { askName, dialog } from "../parts/dialog.ts";
 import { icon } from "../parts/icon.ts";
-import { type Output, output } from "../parts/output.ts";
+import { FOLDER_TYPE, type Output, output } from "../parts/output.ts";
+import { reportChange } from "../parts/report_change.ts";
 import { type Parameter, parameterForm } from "../parts/parameters.ts";
 
 interface Translator {
@@ -38,6 +39,11 @@ const TYPES = new Map(
     md: "text/markdown",
     html: "text/html",
     gz: "application/gzip",
+    zst: "application/zstd",
+    svg: "image/svg+xml",
+    jpg: "image/jpeg",
+    png: "image/png",
+    webp: "image/webp",
   }),
 );
 
@@ -90,37 +96,55 @@ function builder({ path, query, signal }: ViewContext, translators: Translator[]
     `${link("compute", path)}?stages=${
       encodeURIComponent(JSON.stringify(steps.map(({ name, values }) => ({ name, values }))))
     }`;
-  const type = () =>
-    steps.findLast(({ translator }) => translator.output)?.translator.output ?? TYPES.get(extensionOf(path));
-  const resultName = () =>
-    `${nameOf(path).replace(/(?<=.)\..*/, "")}-result.${
-      [...TYPES].find(([, one]) => one === type())?.[0] ?? "txt"
-    }`;
-  const save = button("Save as recipe", () => saveRecipe(path, steps, resultName()), "primary");
+  const type = () => steps.findLast(({ output }) => output.type)?.output.type ?? TYPES.get(extensionOf(path));
+  const treePath = (count?: number) => `/x/${pipeline(count)}${path}`;
+  function resultName(): string {
+    const stem = `${nameOf(path).replace(/(?<=.)\..*/, "")}-result`;
+    return type() === FOLDER_TYPE
+      ? stem
+      : `${stem}.${[...TYPES].find(([, one]) => one === type())?.[0] ?? "txt"}`;
+  }
+  /** The last run of the stages, which ends with the first one that failed. */
+  let running: Promise<Step | undefined>;
+  const save = button("Save as recipe", async () => {
+    const failed = await running;
+    await saveRecipe(path, steps, resultName(), failed);
+  }, "primary");
+
+  function drawActions(): void {
+    const download = type() === FOLDER_TYPE
+      ? linkButton("download", "Download", apiUrl("zip", { path: treePath() }), `${resultName()}.zip`)
+      : linkButton("download", "Download", runUrl(pipeline(), path), resultName());
+    const isGood = steps.every(({ shown }) => shown !== undefined);
+    const verb = type() === FOLDER_TYPE ? "ls" : "cat";
+    fill(actions, steps.length > 0 && [isGood && download, save]);
+    fill(command, steps.length > 0 && copyable(`lux9 ${verb} ${shellWord(treePath())}`));
+  }
+
+  function run(): Promise<unknown> {
+    return running = runStages();
+  }
 
   /** The node caches each stage, so only those from the changed one on run again. */
-  async function run(): Promise<void> {
+  async function runStages(): Promise<Step | undefined> {
     const signal = next();
     await new Promise((wake) => setTimeout(wake, TYPING_MS));
     signal.throwIfAborted();
     rewriteAddress(address(path));
-    fill(
-      actions,
-      steps.length > 0 && [linkButton("download", "Download", runUrl(pipeline(), path), resultName()), save],
-    );
-    fill(
-      command,
-      steps.length > 0 && copyable(`lux9 cat ${shellWord(`/x/${pipeline()}${path}`)}`),
-    );
-    let isGood = true;
+    for (const [i, step] of steps.entries()) if (step.shown !== pipeline(i + 1)) step.shown = undefined;
+    drawActions();
+    let failed: Step | undefined;
     for (const [i, step] of steps.entries()) {
       const text = pipeline(i + 1);
-      if (isGood && step.shown === text) continue;
-      step.shown = undefined;
-      if (isGood) isGood = await step.output.load(runUrl(text, path), signal);
-      else step.output.block();
-      if (isGood) step.shown = text;
+      if (failed) {
+        step.shown = undefined;
+        step.output.block();
+      } else if (step.shown === text) continue;
+      else if (await step.output.load(runUrl(text, path), signal, treePath(i + 1))) step.shown = text;
+      else failed = step;
     }
+    drawActions();
+    return failed;
   }
 
   function splice(at: number, count: number, ...added: Step[]): void {
@@ -199,12 +223,29 @@ function builder({ path, query, signal }: ViewContext, translators: Translator[]
   return [pathHeading("compute", path, actions), flow, command];
 }
 
-function saveRecipe(input: string, stages: readonly Stage[], suggested: string): Promise<boolean> {
-  return askName("Save as recipe", "Save", suggested, async (name) => {
-    const path = join(parentOf(input), name.replace(/\.fn$/, ""));
+/** A stage that fails here may still work in a recipe, which has no limit on its length. */
+function saveRecipe(
+  input: string,
+  stages: readonly Stage[],
+  suggested: string,
+  failed: Stage | undefined,
+): Promise<boolean> {
+  const hint = failed
+    ? h("p", { class: "failure" }, `The stage ${failed.name} fails, so the result may not open.`)
+    : `A file of this name appears beside ${visible(nameOf(input))}, and follows its changes.`;
+  return askName("Save as recipe", failed ? "Save anyway" : "Save", suggested, async (typed) => {
+    const path = join(parentOf(input), typed.replace(/\.fn$/, ""));
+    const name = visible(nameOf(path));
+    const [there, recipe] = await Promise.all([find(path), find(`${path}.fn`)]);
     // A stored file would hide the output.
-    if (await find(path)) throw new Error(`${nameOf(path)} already exists: choose another name`);
-    await write(`${path}.fn`, recipeText(nameOf(input), stages));
-    lastingToast("Saved. ", h("a", { href: link("files", path) }, `Open ${visible(nameOf(path))}`));
-  }, `A file of this name appears beside ${visible(nameOf(input))}, and follows its changes.`);
+    if (path === input || there && (!recipe || there.type === "file" && there.mode & 0o222)) {
+      throw new Error(`${name} already exists: choose another name`);
+    }
+    const question = h("p", {}, `${name} already has a recipe, and would show the result of this one.`);
+    if (recipe && !await dialog(`Replace the recipe of ${name}?`, question, { Replace() {} })) {
+      throw new Error("Choose another name");
+    }
+    await write(`${path}.fn`, recipeText(nameOf(input), stages), recipe?.etag);
+    await reportChange("Saved", [path], { result: h("a", { href: link("files", path) }, `Open ${name}`) });
+  }, hint);
 }

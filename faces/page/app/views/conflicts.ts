@@ -1,14 +1,15 @@
-import { apiUrl, fileUrl, find, get, post } from "../base/api.ts";
-import { onChange } from "../base/changes.ts";
+import { apiUrl, type FileInfo, fileUrl, find, get, post } from "../base/api.ts";
+import { announce, onChange } from "../base/changes.ts";
 import { withMarkers } from "../base/diff.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
-import { join, link, nameOf, parentOf } from "../base/paths.ts";
+import { join, labelled, link, nameOf, parentOf } from "../base/paths.ts";
 import type { View } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
 import { comparison, readVersion } from "../parts/comparison.ts";
-import { button, empty, failure, heading, linkButton, note, toast } from "../parts/controls.ts";
+import { button, empty, failure, heading, linkButton, note } from "../parts/controls.ts";
 import { askName } from "../parts/dialog.ts";
-import { editor } from "../parts/editor.ts";
+import { editor } from "../editor/editor.ts";
+import { reportChange } from "../parts/report_change.ts";
 import { icon } from "../parts/icon.ts";
 
 interface Conflict {
@@ -42,16 +43,33 @@ export const view: View = async ({ path, signal }) => {
     );
     return conflicts;
   }
-  const firstLoad = load().then((conflicts) => conflicts.find((conflict) => conflict.path === path));
+  const choose = async () => (await load()).find((conflict) => conflict.path === path);
+  const firstLoad = choose();
+  const element = div("stack");
+  /** The versions that are shown, so that other changes in their folder redraw nothing. */
+  let shownTags: string | undefined;
+  async function show(chosen: Conflict): Promise<void> {
+    const infos = await Promise.all([chosen.of, chosen.path].map((one) => find(one, signal)));
+    const tags = JSON.stringify(infos);
+    if (tags === shownTags) return;
+    const content = await sideBySide(chosen, infos, signal);
+    // The editor settles changes when it saves.
+    if (element.querySelector("textarea")) return;
+    fill(element, content, shownTags !== undefined && note("One of the versions has just changed."));
+    shownTags = tags;
+  }
+  const firstShow = firstLoad.then((chosen) => chosen && show(chosen));
   onChange("/", signal, async () => {
-    // The list is not shown beside a chosen conflict.
-    if (await firstLoad) return;
+    const first = await firstLoad;
+    if (first && await find(first.path, signal)) return await show(first);
+    if (element.querySelector("textarea")) return;
     await load();
+    if (first) fill(element, list(note(`The conflict of ${visible(nameOf(first.of))} is resolved.`)));
     await new Promise((wake) => setTimeout(wake, REST_MS));
-  });
-  const chosen = await firstLoad;
-  if (chosen) return await sideBySide(chosen, signal);
-  return [heading("Conflicts", "Changed on two replicas at once"), body];
+  }, firstShow);
+  const list = (remark?: Child) => [heading("Conflicts", "Changed on two replicas at once"), remark, body];
+  await firstShow;
+  return await firstLoad ? element : list();
 };
 
 function row({ path, of, time, size }: Conflict): HTMLElement {
@@ -64,22 +82,28 @@ function row({ path, of, time, size }: Conflict): HTMLElement {
   );
 }
 
-async function sideBySide({ path, of, node, ofNode }: Conflict, signal: AbortSignal): Promise<Child> {
+/** `infos` describe the current and the other version. */
+async function sideBySide(
+  { path, of, node, ofNode }: Conflict,
+  infos: readonly (FileInfo | undefined)[],
+  signal: AbortSignal,
+): Promise<Child> {
+  const [isCurrentFolder, isOtherFolder] = infos.map((info) => info?.type === "directory");
   const top = heading(nameOf(of), [
     h("a", { href: link("conflicts") }, "Conflicts"),
     ` in ${visible(parentOf(of))}`,
   ]);
   async function resolve(choice: object): Promise<void> {
     await post("conflicts/resolve", { path, ...choice });
-    toast(`Resolved ${visible(nameOf(of))}`);
     location.hash = link("conflicts");
+    await reportChange(`Resolved ${visible(nameOf(of))}`, [of]);
   }
-  const otherName = nameOf(of).replace(/(?<=.)(\.[^.]*)?$/, " (other)$1");
+  const otherName = nameOf(labelled(of, "other", isOtherFolder));
   const sides = div(
     "card halves",
     await Promise.all([
-      side({ title: "Current", path: of, name: nameOf(of), node: ofNode }, signal),
-      side({ title: "Other", path, name: otherName, node }, signal),
+      side({ title: "Current", info: infos[0], name: nameOf(of), node: ofNode }, signal),
+      side({ title: "Other", info: infos[1], name: otherName, node }, signal),
     ]),
   );
   const keepBoth = button(
@@ -92,11 +116,17 @@ async function sideBySide({ path, of, node, ofNode }: Conflict, signal: AbortSig
         (name) => resolve({ keep: "both", to: join(parentOf(of), name) }),
       ),
   );
+  if (isCurrentFolder || isOtherFolder) {
+    const keepFolder = !isOtherFolder &&
+      button("Keep current", () => resolve({ keep: "current", otherEtag: infos[1]?.etag }));
+    const text = "A folder cannot be compared or replaced. Keep both, and then delete what you do not need.";
+    return [top, sides, div("card", note(text), div("halves choices", keepBoth, keepFolder))];
+  }
   let versions;
   try {
     versions = await Promise.all([readVersion(of, signal), readVersion(path, signal)]);
   } catch (thrown) {
-    // One of the two may be a folder.
+    // The contents of one may be out of reach.
     return [top, sides, failure(thrown), div("row", keepBoth)];
   }
   const [current, other] = versions;
@@ -116,7 +146,10 @@ async function sideBySide({ path, of, node, ofNode }: Conflict, signal: AbortSig
       editor(current!, {
         text: withMarkers(current!.decoded!.text, other!.decoded!.text, ["current", "other"]),
         onSaved: dropMerged,
-        onClose: () => fill(below, choices),
+        onClose() {
+          fill(below, choices);
+          announce([of]);
+        },
       }),
     );
   const choices = div(
@@ -144,18 +177,18 @@ async function sideBySide({ path, of, node, ofNode }: Conflict, signal: AbortSig
 
 /** The facts that tell one version from the other, and its download under a name that its program opens. */
 async function side(
-  { title, path, name, node }: { title: string; path: string; name: string; node?: string },
+  { title, info, name, node }: { title: string; info?: FileInfo; name: string; node?: string },
   signal: AbortSignal,
 ): Promise<HTMLElement> {
-  const info = await find(path, signal);
   if (!info) return div("conflict-side", h("h2", {}, title), "This file was deleted.");
+  const { path } = info;
   const isFolder = info.type === "directory";
   const machine = node && node !== "here" ? node : await machineOf(path, signal);
   const download = linkButton(
     "download",
     "Download",
     isFolder ? apiUrl("zip", { path }) : fileUrl(path),
-    name,
+    isFolder ? `${name}.zip` : name,
   );
   download.ariaLabel = `Download the ${title.toLowerCase()} version`;
   return div(

@@ -1,4 +1,4 @@
-import { type FileInfo, fileUrl, get } from "../base/api.ts";
+import { type FileInfo, fileUrl, find, get } from "../base/api.ts";
 import { onChange } from "../base/changes.ts";
 import { type Child, div, fill, span } from "../base/dom.ts";
 import { link, parentOf } from "../base/paths.ts";
@@ -8,8 +8,8 @@ import { neighbours } from "../folder/neighbours.ts";
 import { share } from "../folder/share.ts";
 import { readVersion } from "../parts/comparison.ts";
 import { button, failure, linkButton, menu, note, pathHeading } from "../parts/controls.ts";
-import { documentEditor, editablePathOf } from "../parts/document_editor.ts";
-import { editor } from "../parts/editor.ts";
+import { documentEditor, editablePathOf } from "../editor/document_editor.ts";
+import { editor } from "../editor/editor.ts";
 import { icon } from "../parts/icon.ts";
 import { fillsWindow, mayBeText, preview } from "../parts/preview.ts";
 import { photoControls } from "../folder/photo_controls.ts";
@@ -27,6 +27,7 @@ export function file(info: FileInfo, { path, mayChange, signal }: ViewContext): 
   const isEditing = () => body.querySelector("textarea") !== null;
   const isWritable = etag !== undefined && (mode & 0o222) !== 0;
   const editButton = button([icon("edit"), "Edit"], edit, "primary");
+  const recipeLink = linkButton("compute", "Recipe", link("files", `${path}.fn`));
   /** Set if the file shows a document: the path at which that is edited. */
   let documentPath: string | undefined;
 
@@ -66,6 +67,9 @@ export function file(info: FileInfo, { path, mayChange, signal }: ViewContext): 
   show();
   onChange(path, signal, async () => isEditing() ? undefined : await show());
   editButton.hidden = !isWritable;
+  recipeLink.hidden = true;
+  // The preview reports a node that does not answer.
+  if (!(mode & 0o222)) find(`${path}.fn`, signal).then((recipe) => recipeLink.hidden = !recipe, () => {});
   if (mayChange) {
     // The search fails for a user who may not read the editable file, who then gets no button.
     editablePathOf(info, signal).then((found) => {
@@ -84,6 +88,7 @@ export function file(info: FileInfo, { path, mayChange, signal }: ViewContext): 
         button([icon("links"), "Share"], () => share(path)),
         isWritable && mayChange && button([icon("remove"), "Delete"], removeFile),
       ),
+      recipeLink,
       mayChange && mayBeText(path) && editButton,
       isPhoto && photoControls(path, signal),
     ),

@@ -1,9 +1,10 @@
 import { isOffline } from "../base/api.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
 import { link, nameOf } from "../base/paths.ts";
+import { saveBlob } from "../base/save_blob.ts";
 import type { View } from "../base/view.ts";
 import { plural, sizeText, timeText, visible } from "../base/words.ts";
-import { pinnedOf, saveBlob } from "../offline/pinned.ts";
+import { pinnedOf } from "../offline/pinned.ts";
 import type { Edit, Notice, Pin } from "../offline/store.ts";
 import { canPin } from "../offline/users.ts";
 import { button, empty, heading, iconButton, note } from "../parts/controls.ts";

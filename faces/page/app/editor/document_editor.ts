@@ -5,15 +5,22 @@
  */
 import { type FileInfo, fileUrl, find, hasStatus, requestNode } from "../base/api.ts";
 import { div, fill, h } from "../base/dom.ts";
-import { join, nameOf, parentOf } from "../base/paths.ts";
-import { plural } from "../base/words.ts";
-import { failure, note, toast } from "./controls.ts";
-import { dialog } from "./dialog.ts";
+import { join, link, nameOf, parentOf } from "../base/paths.ts";
+import { plural, visible } from "../base/words.ts";
+import { failure, note, toast } from "../parts/controls.ts";
+import { choose } from "../parts/dialog.ts";
+import { readFolder } from "../folder/entries.ts";
 import { EditorFrame } from "./editor_frame.ts";
+import { cursorInJson } from "./json_cursor.ts";
+import { saveAs } from "./save_as.ts";
 
 const DOCUMENT_NAME = /\.json(\.conflict-[^/]*)?$/;
 /** An empty file becomes a document at its first save. */
 const DOCUMENT_START = /^$|^\{\s*"\$base":\s*"automerge:/;
+/** The document's URL, which a rename keeps. */
+const DOCUMENT_URL = /"\$base":\s*"(automerge:\w+)/;
+/** Of the documents that are read in search of a renamed one. */
+const SEARCHED_MAX = 1000;
 
 /** For either file of a document, the path of the one in the folder `edit`. Undefined for any other file. */
 export async function editablePathOf(
@@ -36,7 +43,13 @@ export async function documentEditor(
 ): Promise<HTMLElement> {
   const hint = div("");
   const refusal = div("");
-  const frame = new EditorFrame(await readText(path, signal), { save, onClose, notes: [hint, refusal] });
+  const frame: EditorFrame = new EditorFrame(await readText(path, signal), {
+    save: () => save(path, { "If-Match": "*" }),
+    saveAs: () => saveAs(frame, path),
+    onClose,
+    moveCursor: cursorInJson,
+    notes: [hint, refusal],
+  });
 
   function showHint(): void {
     const conflicts = countConflicts(frame.saved);
@@ -50,28 +63,38 @@ export async function documentEditor(
     fill(hint, note(text));
   }
 
-  async function save(): Promise<void> {
+  async function save(target: string, headers: Record<string, string>): Promise<void> {
     fill(refusal);
     try {
-      await store({ "If-Match": "*" });
+      await store(target, headers);
     } catch (thrown) {
       if (!hasStatus(thrown, 412)) return fill(refusal, failure(thrown));
-      await dialog(
-        "Somebody removed or renamed this document",
-        h(
-          "p",
-          {},
-          "Your text is not saved yet. Saving it brings a removed document back, or copies a renamed one.",
-        ),
-        { "Save mine anyway": () => store({}) },
-      );
+      await settle(await renamedPath(path, frame.saved, signal));
     }
   }
 
-  async function store(headers: Record<string, string>): Promise<void> {
+  function settle(renamed: string | undefined): Promise<void> {
+    const text = renamed
+      ? `Saving it merges your changes into ${visible(nameOf(renamed))}.`
+      : "Saving it brings the document back.";
+    return choose(
+      `Somebody ${renamed ? "renamed" : "removed"} this document`,
+      h("p", {}, `Your text is not saved yet. ${text}`),
+      {
+        "Save mine anyway": () => save(renamed ?? path, renamed ? { "If-Match": "*" } : {}),
+        "Save as…": () => saveAs(frame, path),
+      },
+    );
+  }
+
+  async function store(target: string, headers: Record<string, string>): Promise<void> {
     const { text } = frame;
-    await (await requestNode(fileUrl(path), { method: "PUT", headers, body: text })).body?.cancel();
+    await (await requestNode(fileUrl(target), { method: "PUT", headers, body: text })).body?.cancel();
     frame.saved = text;
+    if (target !== path) {
+      location.hash = link("files", target);
+      return toast(`Saved as ${visible(nameOf(target))}`);
+    }
     // If this read fails, or the user has typed on, the old `$base` stays, and the next save continues this one.
     const merged = await readText(path, signal).catch(() => undefined);
     if (merged !== undefined && frame.text === text) frame.saved = frame.text = merged;
@@ -82,6 +105,18 @@ export async function documentEditor(
 
   showHint();
   return frame.element;
+}
+
+/** The present path of the document that had `path` and this text. Undefined if it was removed. */
+async function renamedPath(path: string, text: string, signal: AbortSignal): Promise<string | undefined> {
+  const url = DOCUMENT_URL.exec(text)?.[1];
+  if (url === undefined) return undefined;
+  const { entries } = await readFolder(parentOf(path), signal, { entriesMax: SEARCHED_MAX });
+  for (const entry of entries.filter(({ name }) => DOCUMENT_NAME.test(name))) {
+    // The renamed document is not one that cannot be read.
+    const other = await readText(entry.path, signal).catch(() => "");
+    if (DOCUMENT_URL.exec(other)?.[1] === url) return entry.path;
+  }
 }
 
 async function readText(path: string, signal: AbortSignal): Promise<string> {

@@ -1,18 +1,26 @@
 import { type Child, div, h, span } from "../base/dom.ts";
 import { mayLeave } from "../base/view.ts";
-import { button } from "./controls.ts";
+import { button } from "../parts/controls.ts";
+
+interface FrameOptions {
+  save(): unknown;
+  saveAs(): unknown;
+  onClose(): unknown;
+  /** Where a cursor in the text `before` belongs in `after`. */
+  moveCursor(before: string, after: string, cursor: number): number;
+  readonly notes?: Child;
+}
 
 /** The text area and the buttons of an editor. It knows whether its text is saved, but not how to save it. */
 export class EditorFrame {
   readonly element: HTMLElement;
   readonly #state = span("grow muted");
   readonly #area: HTMLTextAreaElement;
+  readonly #moveCursor: FrameOptions["moveCursor"];
   #saved: string;
 
-  constructor(
-    saved: string,
-    { save, onClose, notes }: { save(): unknown; onClose(): unknown; notes?: Child },
-  ) {
+  constructor(saved: string, { save, saveAs, onClose, moveCursor, notes }: FrameOptions) {
+    this.#moveCursor = moveCursor;
     const saveButton = button("Save", save, "primary");
     function onkeydown(event: KeyboardEvent): void {
       if (event.key !== "s" || !(event.ctrlKey || event.metaKey)) return;
@@ -29,7 +37,8 @@ export class EditorFrame {
     });
     this.#area.value = this.#saved = saved;
     const closeButton = button("Close editor", () => mayLeave() && onClose());
-    this.element = div("", div("toolbar", this.#state, closeButton, saveButton), notes, this.#area);
+    const toolbar = div("toolbar row end", this.#state, closeButton, button("Save as…", saveAs), saveButton);
+    this.element = div("", toolbar, notes, this.#area);
     queueMicrotask(() => this.#area.focus());
   }
 
@@ -47,12 +56,15 @@ export class EditorFrame {
     return this.#area.value;
   }
 
-  /** The cursor and the scroll position stay where they are. */
+  /** The cursor and the selection stay in their text, and the view does not scroll. */
   set text(text: string) {
     const area = this.#area;
-    const { selectionStart, scrollTop } = area;
+    const { value, selectionStart, selectionEnd, scrollTop } = area;
+    const [start, end] = [selectionStart, selectionEnd].map((at) => this.#moveCursor(value, text, at));
     area.value = text;
-    area.setSelectionRange(selectionStart, selectionStart);
+    // Typing replaces a selection, which must not have grown by somebody else's text.
+    const isSame = text.slice(start, end) === value.slice(selectionStart, selectionEnd);
+    area.setSelectionRange(isSame ? start : end, end);
     area.scrollTop = scrollTop;
     this.#mark();
   }

@@ -1,0 +1,3 @@
+import { testTour } from "./tours.ts";
+
+testTour("outcomes", ["desktop"]);
