@@ -108,9 +108,11 @@ Deno.test({ name: "tree translators", ignore: reason !== undefined }, async ({ s
       await owner.writeFile("/data/q2.zip", zip({ other: "2\n" }));
       await owner.writeFile("/data/sum.fn", "from: /x/zip/data/q*.zip/sales\npipe: sort\n");
       const note = "/x/zip/data/q2.zip has no sales, and was left out";
+      const level = async () => JSON.parse(await read("/overview.json")).level;
+      const levelBefore = await level();
       strictEqual(await read("/data/sum"), "1\n");
       ok((await read("/advice")).includes(note));
-      ok(!(await read("/overview.json")).includes("unseen-notes"), "status --check must not fail for it");
+      strictEqual(await level(), levelBefore, "status --check must not fail for it");
       strictEqual(await xattr(owner, "/data/sum", NOTES_XATTR), note);
       await read("/data/sum");
       ok(!(await read("/advice")).includes(note));
