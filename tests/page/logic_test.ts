@@ -5,7 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import * as fc from "fast-check";
 import { diffLines } from "../../faces/page/app/base/diff.ts";
-import { labelled } from "../../faces/page/app/base/paths.ts";
+import { labelled } from "../../faces/page/app/base/names.ts";
 import { recipeText, stageText } from "../../faces/page/app/base/pipeline.ts";
 import { decode } from "../../faces/page/app/base/text.ts";
 import { sorted } from "../../faces/page/app/folder/order.ts";

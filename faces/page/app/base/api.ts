@@ -28,6 +28,18 @@ export class ApiError extends Error {
   }
 }
 
+/** An answer that broke off after its status. `explainBreak` finds the cause. */
+export class BrokenAnswer extends TypeError {
+  readonly url: string;
+  readonly headers: Headers;
+
+  constructor(url: string, headers: Headers) {
+    super("The transfer broke off. Try again");
+    this.url = url;
+    this.headers = headers;
+  }
+}
+
 export const hasStatus = (thrown: unknown, status: number): boolean =>
   thrown instanceof ApiError && thrown.status === status;
 
@@ -148,7 +160,7 @@ export async function read(url: string, bytesMax: number, signal?: AbortSignal):
   for (let size = 0; size <= bytesMax;) {
     const { value } = await reader.read().catch(() => {
       signal?.throwIfAborted();
-      return explainBreak(url, headers);
+      throw new BrokenAnswer(url, headers);
     });
     if (!value) break;
     parts.push(value);
@@ -159,21 +171,6 @@ export async function read(url: string, bytesMax: number, signal?: AbortSignal):
   if (isFresh && !isOffline()) keep(key, bytes, headers);
   signal?.throwIfAborted();
   return { bytes: bytes.subarray(0, bytesMax), isCut: bytes.length > bytesMax, headers };
-}
-
-/** Throws why an answer broke off. Its status was already sent, so only the node's log of errors has the reason. */
-export async function explainBreak(url: string, headers: Headers): Promise<never> {
-  const sentMs = Date.parse(headers.get("Date") ?? "");
-  let reason = "The transfer broke off. Try again";
-  // A token with scopes may not read the log.
-  const log = await requestNode(fileUrl("/log/errors")).then((answer) => answer.text()).catch(() => "");
-  for (const line of log.split("\n").filter(Boolean)) {
-    const error: { time: string; path?: string; code: string; reason: string } = JSON.parse(line);
-    // The header has whole seconds, and may have been made a moment after the error.
-    const isRecent = !(Date.parse(error.time) < sentMs - 1000);
-    if (error.code === "EIO" && isRecent && error.path && fileUrl(error.path) === url) reason = error.reason;
-  }
-  throw new ApiError(500, reason);
 }
 
 export async function get<T>(

@@ -9,16 +9,6 @@ export const extensionOf = (path: string): string =>
 export const isWithin = (path: string, folder: string): boolean =>
   path === folder || path.startsWith(join(folder, ""));
 
-/** A file's name without its extension. `.tar.gz` is one extension, and the `.2` of `v1.2` is none. */
-export const stemOf = (name: string): string => name.replace(/(?<=.)(\.tar)?\.(?!\d+$)[^.\s]+$/s, "");
-
-/** `a.tar.gz` becomes `a (2).tar.gz`. A folder has no extension. */
-export function labelled(path: string, label: string | number, isFolder = false): string {
-  const name = nameOf(path);
-  const stem = isFolder ? name : stemOf(name);
-  return join(parentOf(path), `${stem} (${label})${name.slice(stem.length)}`);
-}
-
 /** The browser would resolve `..`, and so turn a file's address into another route of the API. */
 export function encodePath(path: string): string {
   const names = path.split("/");

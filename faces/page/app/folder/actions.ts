@@ -1,7 +1,8 @@
 /** The actions of a listing, which loads them on first use. */
 import { type FileInfo, fileUrl, hasStatus, post, request, write } from "../base/api.ts";
 import { h } from "../base/dom.ts";
-import { join, link, parentOf, stemOf } from "../base/paths.ts";
+import { stemOf } from "../base/names.ts";
+import { join, link, parentOf } from "../base/paths.ts";
 import { plural, visible } from "../base/words.ts";
 import { askName, dialog } from "../parts/dialog.ts";
 import { reportChange } from "../parts/report_change.ts";

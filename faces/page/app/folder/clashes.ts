@@ -1,6 +1,7 @@
 import { type FileInfo, find } from "../base/api.ts";
 import { div, h, span } from "../base/dom.ts";
-import { labelled, parentOf } from "../base/paths.ts";
+import { labelled } from "../base/names.ts";
+import { parentOf } from "../base/paths.ts";
 import { plural, sizeText, timeText, visible } from "../base/words.ts";
 import { lastModifiedMs } from "../base/last_modified.ts";
 import { dialog } from "../parts/dialog.ts";

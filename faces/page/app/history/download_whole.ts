@@ -1,5 +1,6 @@
-import { explainBreak, fileUrl, request } from "../base/api.ts";
+import { BrokenAnswer, fileUrl, request } from "../base/api.ts";
 import { div, h } from "../base/dom.ts";
+import { explainBreak } from "../base/explain_break.ts";
 import { saveBlob } from "../base/save_blob.ts";
 import { visible } from "../base/words.ts";
 import { failureToast, iconButton, messageOf, toasts } from "../parts/controls.ts";
@@ -22,7 +23,10 @@ export async function downloadWhole(click: Event, source: string, name: string):
   try {
     const response = await request(url, { signal: cancel.signal });
     if (Number(response.headers.get("Content-Length")) <= BYTES_MAX) {
-      saveBlob(await response.blob().catch(() => explainBreak(url, response.headers)), name);
+      saveBlob(
+        await response.blob().catch(() => explainBreak(new BrokenAnswer(url, response.headers))),
+        name,
+      );
     } else {
       await response.body!.cancel();
       h("a", { href: url, download: name }).click();

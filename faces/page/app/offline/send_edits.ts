@@ -3,7 +3,8 @@
  * since the answer to the first time can get lost.
  */
 import { ApiError, type FileInfo, fileUrl, requestNode } from "../base/api.ts";
-import { isWithin, labelled, nameOf, parentOf } from "../base/paths.ts";
+import { labelled } from "../base/names.ts";
+import { isWithin, nameOf, parentOf } from "../base/paths.ts";
 import { messageOf } from "../parts/controls.ts";
 import { conflictPath } from "./conflict_path.ts";
 import { download, getFromNode, ignoreStatus, postToNode } from "./node_calls.ts";

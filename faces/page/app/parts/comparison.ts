@@ -1,6 +1,7 @@
 import { fileUrl, hasStatus, read, TEXT_BYTES_MAX } from "../base/api.ts";
 import { diffLines } from "../base/diff.ts";
 import { type Child, div, h } from "../base/dom.ts";
+import { explainBreak } from "../base/explain_break.ts";
 import { decode, type Decoded } from "../base/text.ts";
 import { plural } from "../base/words.ts";
 import { empty, note, scroller } from "./controls.ts";
@@ -20,7 +21,7 @@ export interface Version {
 /** Undefined where there is no such file. */
 export async function readVersion(path: string, signal?: AbortSignal): Promise<Version | undefined> {
   try {
-    const { bytes, isCut, headers } = await read(fileUrl(path), TEXT_BYTES_MAX, signal);
+    const { bytes, isCut, headers } = await read(fileUrl(path), TEXT_BYTES_MAX, signal).catch(explainBreak);
     // A proxy that compresses makes the tag weak.
     return {
       path,

@@ -5,7 +5,6 @@ import { icon, type IconName } from "./icon.ts";
 import { listedPlaces, onlyFolder, placeOf } from "../base/places.ts";
 
 const TOAST_MS = 5000;
-const UNDOS_MAX = 3;
 export const toasts = h("aside", { class: "toasts", "aria-label": "Messages", "aria-live": "polite" });
 
 export const messageOf = (thrown: unknown): string =>
@@ -24,12 +23,6 @@ export function failureToast(...content: Child[]): HTMLElement {
   }
   shown.classList.add("failed");
   return shown;
-}
-
-/** Has the Undo of a deletion, so later messages leave it, except that only the last few of its kind stay. */
-export function undoToast(...content: Child[]): void {
-  lastingToast(content).classList.add("undoable");
-  for (const old of [...toasts.querySelectorAll(".undoable")].slice(0, -UNDOS_MAX)) old.remove();
 }
 
 /** Stays until the next message. */

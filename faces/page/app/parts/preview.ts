@@ -1,5 +1,6 @@
 import { type Contents, fileUrl, read, runUrl, TEXT_BYTES_MAX } from "../base/api.ts";
 import { type Child, h } from "../base/dom.ts";
+import { explainBreak } from "../base/explain_break.ts";
 import { extensionOf, nameOf } from "../base/paths.ts";
 import { decode } from "../base/text.ts";
 import { sizeText } from "../base/words.ts";
@@ -22,7 +23,7 @@ export async function preview(path: string, signal: AbortSignal, as = path): Pro
     const player = h("video", { src: fileUrl(path), controls: true, "aria-label": name, onerror });
     return player;
   }
-  const contents = await read(fileUrl(path), TEXT_BYTES_MAX, signal);
+  const contents = await read(fileUrl(path), TEXT_BYTES_MAX, signal).catch(explainBreak);
   const decoded = decode(contents.bytes, contents.isCut);
   if (!decoded) {
     return empty("file", "No preview", "The page cannot show this type of file. Download it to open it.");
@@ -85,7 +86,7 @@ async function media(path: string, name: string, signal: AbortSignal): Promise<C
   if (extension === "pdf" && !navigator.pdfViewerEnabled) {
     return empty("file", "This browser shows no PDF inside a page", "Download it to open it.");
   }
-  const { bytes, isCut } = await read(fileUrl(path), MEDIA_BYTES_MAX, signal);
+  const { bytes, isCut } = await read(fileUrl(path), MEDIA_BYTES_MAX, signal).catch(explainBreak);
   if (isCut) return empty("file", "Too large for a preview", "Download it to open it.");
   if (extension === "pdf") {
     // The type is fixed here, so HTML in a file named .pdf goes to the PDF viewer too.

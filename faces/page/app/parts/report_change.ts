@@ -5,7 +5,7 @@ import { evictionWarning } from "../base/eviction.ts";
 import { link } from "../base/paths.ts";
 import { placeOf } from "../base/places.ts";
 import { visible } from "../base/words.ts";
-import { failureToast, lastingToast, linkButton, toast, undoToast } from "./controls.ts";
+import { failureToast, lastingToast, linkButton, toast, toasts } from "./controls.ts";
 
 /** An answer of the route `history/settle`. */
 interface Settled {
@@ -30,6 +30,7 @@ export interface ChangeOptions {
   undo?(volumeOnly: boolean): HTMLElement;
 }
 
+const UNDOS_MAX = 3;
 const CAUSES = {
   paused: "is paused",
   "send-only": "only sends, and takes no changes from here",
@@ -86,6 +87,12 @@ async function settle(paths: readonly string[], deletion: ChangeOptions["deletio
     if (settled.stop ?? settled.problem) return settled;
   }
   return {};
+}
+
+/** Has the Undo of a deletion, so later messages leave it, except that only the last few of its kind stay. */
+function undoToast(...content: Child[]): void {
+  lastingToast(content).classList.add("undoable");
+  for (const old of [...toasts.querySelectorAll(".undoable")].slice(0, -UNDOS_MAX)) old.remove();
 }
 
 function overviewButton(isHeld: boolean): Child {

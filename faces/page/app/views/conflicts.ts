@@ -2,7 +2,8 @@ import { apiUrl, type FileInfo, fileUrl, find, get, post } from "../base/api.ts"
 import { announce, onChange } from "../base/changes.ts";
 import { withMarkers } from "../base/diff.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
-import { join, labelled, link, nameOf, parentOf } from "../base/paths.ts";
+import { labelled } from "../base/names.ts";
+import { join, link, nameOf, parentOf } from "../base/paths.ts";
 import type { View } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
 import { comparison, readVersion } from "../parts/comparison.ts";
