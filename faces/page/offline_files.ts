@@ -15,7 +15,13 @@ export interface OfflineFile {
 const ENTRY = "faces/page/worker/main.ts";
 /** These folders also have code for Deno. A browser gets a mod.ts that exports only the files named here. */
 const SLIM_DOORS: Readonly<Record<string, readonly string[]>> = {
-  "9p/mod.ts": ["os/mod.ts", "9p/qid.ts", "9p/server/file_server.ts", "9p/server/dialects/names.ts"],
+  "9p/mod.ts": ["9p/interface/mod.ts"],
+  "9p/interface/mod.ts": [
+    "os/mod.ts",
+    "9p/qid.ts",
+    "9p/server/file_server.ts",
+    "9p/server/dialects/names.ts",
+  ],
   "os/mod.ts": ["os/errno.ts", "os/error.ts"],
   "state/tree/mod.ts": ["state/tree/mergeable.ts"],
   "translators/manifest/mod.ts": ["translators/manifest/name.ts"],
