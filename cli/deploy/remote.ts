@@ -208,7 +208,7 @@ export async function meshViewOn(host: SshSession): Promise<z.output<typeof MESH
 /** A line for each subscription and share of the host's `lux9.yaml` that is not in force. */
 export async function waitingLines(host: SshSession): Promise<string[]> {
   const { waiting, waitingShares, overruledShares } = MESH_STATUS.parse(
-    await askNode(host, "mesh status --json"),
+    await askNode(host, "cat /mesh/status.json"),
   );
   return [
     ...waiting.map(({ volume, reason }) => `Waiting to subscribe to ${volume}: ${reason}`),

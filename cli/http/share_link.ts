@@ -69,7 +69,7 @@ async function create(given: string, options: Options): Promise<void> {
   if (site === undefined) {
     const step = `run lux9 open, or add http: ["127.0.0.1:8090"] to ${
       homeOf(options.home)
-    }/lux9.yaml and run lux9 apply`;
+    }/lux9.yaml, and run lux9 apply`;
     throw new NineError("ENOENT", `The node serves no HTTP: ${httpWaiting ?? step}`);
   }
   const expires = options.expires === undefined ? undefined : new Date(Date.now() + options.expires * 1000);

@@ -111,6 +111,8 @@ export interface Line {
     readonly oldFiles?: number;
     readonly isSendOnly?: boolean;
     readonly canRefill?: boolean;
+    /** Names the conflict files that it cannot send. */
+    readonly ownVersions?: string;
   };
 }
 

@@ -59,7 +59,7 @@ const ERRORS: readonly FirstError[] = [
     name: "a command of another tool",
     command: "lux9 web",
     advice: /try (lux9 .*)/,
-    result: "lux9 cat /status | grep -q '^http ' && lux9 down && lux9 up --detach",
+    result: "lux9 cat /status | grep -q '^http ' && lux9 open --off",
   },
   {
     name: "a link without a listener",

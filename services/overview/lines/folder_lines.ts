@@ -1,3 +1,4 @@
+import { ownVersionsText } from "../../folders/texts/own_versions_text.ts";
 import type { Verdict } from "../../../lib/stages/mod.ts";
 import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { counted } from "../../../lib/text/counted.ts";
@@ -41,6 +42,7 @@ export function folderLines(
       ...row.question === "send deleted" &&
         { oldFiles: row.unconfirmed, isSendOnly: row.direction === "send-only" },
       ...row.canRefill && { canRefill: true },
+      ownVersions: ownVersionsText(row),
     },
   };
   return subjectLines(line, problems, { namesMore: more !== "" });

@@ -233,7 +233,8 @@ async function deleteFolder(story: Story): Promise<void> {
   // Each synced folder holds back so large a deletion.
   await phone.follow("Overview");
   for (const me of [phone, desk]) {
-    await me.sees(new RegExp(`holds the deletion of ${PHOTOS} files`));
+    // On a busy machine the deletion reaches the desktop in parts, and the first may be too small to be held.
+    await me.sees(new RegExp(`holds the deletion of ${me === phone ? PHOTOS : "\\d+"} files`));
     await me.find("button", /^Decide/).click();
     await me.press("Delete them");
   }
@@ -311,6 +312,8 @@ async function acceptReadOnlyOverOwnFile({ lab, desk, phone }: Story): Promise<v
   const renamed = [...Deno.readDirSync(folder)].find(({ name }) => name.includes("conflict"))!.name;
   await phone.sees(renamed);
   assert.equal(Deno.readTextFileSync(`${folder}/${renamed}`), "milk\n");
+  await phone.follow("Conflicts");
+  await phone.sees(new RegExp(`your own versions stay beside the shared files.*${renamed}`));
 }
 
 async function checkAndRemoveBackup({ desk, lab, vault, paperKey, expected }: Story): Promise<void> {

@@ -25,6 +25,7 @@ export interface Line {
     readonly oldFiles?: number;
     readonly isSendOnly?: boolean;
     readonly canRefill?: boolean;
+    readonly ownVersions?: string;
   };
 }
 

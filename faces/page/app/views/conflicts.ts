@@ -3,6 +3,7 @@ import { announce, onChange } from "../base/changes.ts";
 import { withMarkers } from "../base/diff.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
 import { labelled } from "../base/names.ts";
+import { readOverview } from "../base/overview.ts";
 import { join, link, nameOf, parentOf } from "../base/paths.ts";
 import type { View } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
@@ -27,6 +28,12 @@ const REST_MS = 3000;
 
 export const view: View = async ({ path, signal }) => {
   const body = div("card");
+  // Only the owner may read the overview, which can take a while. So the list does not wait for it.
+  const ownVersions = div("stack");
+  readOverview(signal).then(({ lines }) => {
+    const texts = new Set(lines.flatMap(({ folder }) => folder?.ownVersions ?? []));
+    fill(ownVersions, [...texts].map((text) => note(visible(text))));
+  }, () => {});
   async function load(): Promise<Conflict[]> {
     const { conflicts, complete } = await get<{ conflicts: Conflict[]; complete: boolean }>(
       "conflicts",
@@ -68,7 +75,9 @@ export const view: View = async ({ path, signal }) => {
     if (first) fill(element, list(note(`The conflict of ${visible(nameOf(first.of))} is resolved.`)));
     await new Promise((wake) => setTimeout(wake, REST_MS));
   }, firstShow);
-  const list = (remark?: Child) => [heading("Conflicts", "Changed on two replicas at once"), remark, body];
+  const list = (
+    remark?: Child,
+  ) => [heading("Conflicts", "Changed on two replicas at once"), remark, ownVersions, body];
   await firstShow;
   return await firstLoad ? element : list();
 };
