@@ -77,6 +77,7 @@ export const SetupForm = z.discriminatedUnion("kind", [
   }).openapi("AcceptForm"),
   z.strictObject({ kind: z.literal("remove-folder"), folder: MachinePath }).openapi("RemoveFolderForm"),
   z.strictObject({ kind: z.literal("remove-backup"), backup: Backup }).openapi("RemoveBackupForm"),
+  z.strictObject({ kind: z.literal("delete-volume"), volume: Name }).openapi("DeleteVolumeForm"),
   z.strictObject({
     kind: z.literal("check-backup"),
     backup: Backup,

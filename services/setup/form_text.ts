@@ -62,6 +62,8 @@ function commandsOf(form: SetupForm): string[][] {
       return [["folder", "rm", form.folder]];
     case "remove-backup":
       return [["vault", "rm", ...backupWords(form)]];
+    case "delete-volume":
+      return [["unmount", `/vol/${form.volume}`], ["volume", "rm", form.volume, "--yes"]];
     case "check-backup": {
       const [volume, vault] = backupWords(form);
       return [...form.repair ? [["vault", "sync", volume, "--heal"]] : [], ["vault", "check", volume, vault]];
@@ -92,6 +94,8 @@ export function titleOf(form: SetupForm): string {
       return `Remove ${form.folder}`;
     case "remove-backup":
       return `Remove the backup of ${form.backup}`;
+    case "delete-volume":
+      return `Delete the volume ${form.volume}`;
     case "check-backup":
       return `Check the backup of ${form.backup}`;
   }

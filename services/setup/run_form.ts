@@ -8,7 +8,7 @@ import { listDirectory } from "../../os/libc/mod.ts";
 import { exists, Exit, ignoreErrnoSync } from "../../os/mod.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { foldersOf } from "../jobs/folders/folder_files.ts";
-import { setUpInNewVolume } from "../jobs/folders/set_up_folder.ts";
+import { setUpInOwnVolume } from "../jobs/folders/set_up_folder.ts";
 import { createMesh, newRecoveryKey } from "../jobs/mesh/create_mesh.ts";
 import { joinByNode, otherNameText } from "../jobs/mesh/join_mesh.ts";
 import { shareSynced, shareVolume, termsText } from "../jobs/sharing/share.ts";
@@ -17,7 +17,7 @@ import { backUp } from "../jobs/vaults/back_up.ts";
 import { bucketSettings } from "../jobs/vaults/bucket_settings.ts";
 import { loadFormat } from "../jobs/vaults/client.ts";
 import { type Form, homeOption, isPath, restoreCommand } from "./form_text.ts";
-import { checkBackup, removeBackup, removeFolderBy } from "./upkeep_forms.ts";
+import { checkBackup, deleteVolume, removeBackup, removeFolderBy } from "./upkeep_forms.ts";
 import { freeVolumeName } from "../jobs/folders/default_place.ts";
 import { newVolumeNameOf } from "../jobs/folders/volume_name.ts";
 import type { WebFrontEnd } from "./web_front_end.ts";
@@ -45,6 +45,8 @@ export function runForm(ui: WebFrontEnd, tree: Tree, form: SetupForm): Promise<v
       return removeFolderBy(ui, tree, form);
     case "remove-backup":
       return removeBackup(ui, tree, form);
+    case "delete-volume":
+      return deleteVolume(ui, tree, form);
     case "check-backup":
       return checkBackup(ui, tree, form);
   }
@@ -55,11 +57,11 @@ async function addFolder(ui: WebFrontEnd, tree: Tree, form: Form<"folder">): Pro
   const isSynced = (await foldersOf(tree)).some((one) => one.folder === realFolder(folder));
   // A form does not complete paths as a shell does, and a mistyped folder would be "in sync".
   if (!isSynced && !exists(folder)) ui.confirm(`There is no folder ${folder}. Create it?`);
-  await setUpInNewVolume(
+  await setUpInOwnVolume(
     ui,
     tree,
     folder,
-    form.as ?? await freeVolumeName(tree, newVolumeNameOf(folder)),
+    { name: form.as ?? newVolumeNameOf(folder), isChosen: form.as !== undefined },
     form,
   );
 }

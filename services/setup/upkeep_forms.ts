@@ -2,8 +2,12 @@
 import type { Tree } from "../../9p/mod.ts";
 import { visible } from "../../lib/text/escape.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
-import { Exit } from "../../os/mod.ts";
-import { folderOf, foldersOf, orderFolder } from "../jobs/folders/folder_files.ts";
+import { volumeOf } from "../../faces/client/control/mod.ts";
+import { counted } from "../../lib/text/counted.ts";
+import { isInMesh } from "../../node/home/mod.ts";
+import { Exit, isWithin } from "../../os/mod.ts";
+import { meshStatusOf } from "../jobs/mesh/order_mesh.ts";
+import { folderOf, foldersOf, orderFolder, unmountAndDelete } from "../jobs/folders/folder_files.ts";
 import { removeFolder } from "../jobs/folders/remove_folder.ts";
 import { reportRestored, warnOfGaps } from "../jobs/vaults/check_vault.ts";
 import {
@@ -46,6 +50,33 @@ export async function removeBackup(ui: WebFrontEnd, tree: Tree, form: Form<"remo
     `The copy in ${vault} stays, and the paper key still opens it.\nStop backing up ${volume} there?`,
   );
   ui.print(await removeVault(ui, tree, { volume, vault, drops: false }));
+}
+
+/** For the volume that a removed folder has left. One that anything else uses is refused before it is unmounted. */
+export async function deleteVolume(
+  ui: WebFrontEnd,
+  tree: Tree,
+  { volume }: Form<"delete-volume">,
+): Promise<void> {
+  const { at, files } = await volumeOf(tree, volume);
+  const refuse = (reason: string) => new Exit("failed", visible(`The volume ${volume} ${reason}`));
+  const synced = (await foldersOf(tree)).find(({ path }) => at.some((place) => isWithin(path, place)));
+  if (synced) throw refuse(`is synced with ${synced.folder}: use "Remove a folder" first`);
+  if ((await vaultsOf(tree)).vaults.some((row) => row.volume === volume)) {
+    throw refuse('has a backup: use "Remove a backup" first');
+  }
+  if (isInMesh(ui.run.home) && (await meshStatusOf(tree)).volumes.some(({ here }) => here?.name === volume)) {
+    throw refuse(`is shared with other nodes: see lux9 help unshare, or lux9 help unsubscribe`);
+  }
+  if (at.join() !== `/vol/${volume}`) throw refuse("is not just at its usual place: see lux9 help volume rm");
+  ui.confirm(
+    `This deletes the ${
+      counted(files, "file")
+    } of the volume ${volume}, and all their history. It cannot be undone. ` +
+      "A folder that was synced with it keeps its files.\nDelete the volume?",
+  );
+  await unmountAndDelete(tree, volume);
+  ui.print(`Deleted the volume ${volume}`);
 }
 
 export async function checkBackup(ui: WebFrontEnd, tree: Tree, form: Form<"check-backup">): Promise<void> {

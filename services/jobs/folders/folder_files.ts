@@ -53,8 +53,8 @@ export async function addFolder(
   }
 }
 
-/** Removes the volume that a command has just made for a folder which was then refused. */
-export async function removeNewVolume(tree: Tree, name: string): Promise<void> {
+/** Deletes a volume that is mounted only at /vol/NAME, and that nothing uses. */
+export async function unmountAndDelete(tree: Tree, name: string): Promise<void> {
   await order(tree, ["unmount", `/vol/${name}`], "/ctl");
   await order(tree, ["volume", "rm", name], "/ctl");
 }

@@ -8,7 +8,7 @@ import {
   foldersOf,
   isGone,
   orderFolder,
-  removeNewVolume,
+  unmountAndDelete,
 } from "./folder_files.ts";
 import { syncFolder } from "./sync_folder.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
@@ -86,12 +86,15 @@ function directionAfter(
   return isLifted ? "both" : before;
 }
 
-/** Syncs a folder with a new volume. Unlike a folder in /data, it can later be shared and backed up by itself. */
-export async function setUpInNewVolume(
+/**
+ * Syncs a folder with a volume of its own. Unlike a folder in /data, it can later be shared and backed up by itself. A name that the
+ * user has not chosen gets a number if it is taken.
+ */
+export async function setUpInOwnVolume(
   ui: FrontEnd,
   tree: Tree,
   given: string,
-  name: string,
+  { name, isChosen }: { name: string; isChosen: boolean },
   options: Pick<FolderOptions, "sendOnly" | "thin">,
 ): Promise<void> {
   const folder = await folderOf(tree, given);
@@ -105,11 +108,36 @@ export async function setUpInNewVolume(
   }
   if (before) throw new Exit("failed", visible(`${folder} is already synced with ${before.path}`));
   checkNotMovedThin(folder, synced);
-  warnOfMoves(ui, folder, synced);
-  if ((await volumesOf(tree)).some((one) => one.name === name)) {
+  const volumes = await volumesOf(tree);
+  const isNamesake = (one: string) =>
+    one === name || !isChosen && one.replace(/-\d+$/, "") === name.slice(0, 60);
+  for (const volume of volumes.filter((one) => isNamesake(one.name))) {
+    const path = `/vol/${volume.name}`;
+    if (!volume.at.includes(path) || synced.some((one) => volume.at.some((at) => isWithin(one.path, at)))) {
+      continue;
+    }
+    // A new volume would leave the folder's history, backup and share behind.
+    if (!ui.saysYes(continuationQuestion(folder, volume.name))) continue;
+    const direction = options.sendOnly ? "send-only" : "both";
+    const wanted = { folder, path, direction, thin: options.thin, typed: given } as const;
+    return await syncFolder(ui, tree, { ...wanted, thin: await checkFolder(ui, tree, wanted) });
+  }
+  if (isChosen && volumes.some((one) => one.name === name)) {
     throw new Exit("failed", `This node already has a volume ${name}: choose another name for the volume`);
   }
-  await syncNewVolume(ui, tree, folder, name, { ...options, typed: given });
+  warnOfMoves(ui, folder, synced);
+  await syncNewVolume(ui, tree, folder, isChosen ? name : await freeVolumeName(tree, name), {
+    ...options,
+    typed: given,
+  });
+}
+
+function continuationQuestion(folder: string, volume: string): string {
+  return [
+    `The volume ${volume} has no folder now. If it was this folder's, you can go on with its history, its backup and its share.`,
+    "Each side then gets the files that only the other has, so the nodes that share the volume get them too.",
+    visible(`Sync ${folder} with ${volume}? With No, it gets a new volume.`),
+  ].join("\n");
 }
 
 async function syncNewVolume(
@@ -135,7 +163,7 @@ async function syncNewVolume(
     // A folder that has not synced anything would stay behind as a problem, and keep its name from the corrected one.
     const hasNotBegun = row?.files === 0 && row.state !== "syncing" && row.state !== "incomplete";
     if (hasNotBegun) await orderFolder(tree, ["rm", row.folder]);
-    if (!row || hasNotBegun) await removeNewVolume(tree, name);
+    if (!row || hasNotBegun) await unmountAndDelete(tree, name);
     if (hasNotBegun) ui.note(visible(`${folder} was not added`));
     throw thrown;
   }
@@ -164,9 +192,12 @@ function warnOfMoves(ui: FrontEnd, folder: string, synced: readonly FolderRow[])
       `lux9 folder rm ${shellWord(gone.folder)}${gone.thin ? " --force" : ""}`,
       `lux9 folder add ${shellWord(folder)} ${shellWord(gone.path)}${addFlags(gone)}`,
     ];
+    const steps = ui.hasForms && gone.path.startsWith("/vol/") && !gone.thin
+      ? `remove both folders, and add this one again with the volume name ${basename(gone.path)}`
+      : `continue its sync with: ${commands.join(" && ")}`;
     ui.warn(
       visible(
-        `${gone.folder} is missing. If you moved it here, continue its sync with: ${commands.join(" && ")}`,
+        `${gone.folder} is missing. If you moved it here, ${steps}`,
       ),
     );
   }

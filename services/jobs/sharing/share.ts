@@ -2,7 +2,7 @@ import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { Exit, statIfThere } from "../../../os/mod.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
-import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
+import { foldersOf, unmountAndDelete } from "../folders/folder_files.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { orderTerms } from "../mesh/order_terms.ts";
@@ -89,7 +89,7 @@ export async function shareSynced(
       return shareVolume(ui, tree, name, { ...options, withHistory: true });
     },
   }).catch(async (thrown) => {
-    if (!left && !isAdded) await removeNewVolume(tree, name);
+    if (!left && !isAdded) await unmountAndDelete(tree, name);
     throw thrown;
   });
 }

@@ -2,7 +2,7 @@ import type { Tree } from "../../../9p/mod.ts";
 import { createVolumeFor } from "../folders/privacy.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { Exit } from "../../../os/mod.ts";
-import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
+import { foldersOf, unmountAndDelete } from "../folders/folder_files.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import { checkThin } from "../folders/thin.ts";
 import { vaultsOf } from "./client.ts";
@@ -38,7 +38,7 @@ export async function withVolume<Plan>(
   const planned = await ui.interruptible(() => NO_BACKUP, async (signal) => {
     await createVolumeFor(tree, volume, entry.folder);
     return await orAborted(plan(), signal).catch(async (thrown) => {
-      await removeNewVolume(tree, volume);
+      await unmountAndDelete(tree, volume);
       throw thrown;
     });
   });
@@ -47,7 +47,7 @@ export async function withVolume<Plan>(
   } catch (thrown) {
     // After ^C, the node is still at work.
     if (!(thrown instanceof Exit) && !await isInUse(tree, volume, entry.folder)) {
-      await removeNewVolume(tree, volume);
+      await unmountAndDelete(tree, volume);
     }
     throw thrown;
   }

@@ -275,16 +275,36 @@ async function addMoreFolders({ lab, desk, phone }: Story): Promise<void> {
     await addFolderAt(desk, `${top}/${path}`);
     await isDone(desk, `is in sync with /vol/${volume}: 1 file`);
   }
-  await openForm(desk, "Remove a folder");
-  await desk.find("combobox", "Folder").selectOption(`${top}/other/Фото`);
-  await desk.check("setup-remove");
-  await desk.press("Remove folder");
-  await desk.press("Yes");
-  await isDone(desk, "is not synced any more");
+  async function removeOther(): Promise<void> {
+    await openForm(desk, "Remove a folder");
+    await desk.find("combobox", "Folder").selectOption(`${top}/other/Фото`);
+    await desk.check("setup-remove");
+    await desk.press("Remove folder");
+    await desk.press("Yes");
+    await isDone(desk, "is not synced any more");
+  }
+  await removeOther();
   assert.equal(Deno.readTextFileSync(`${top}/other/Фото/list.txt`), "tea\n");
   await desk.follow("Go to Overview");
   await desk.sees(`${top}/Документы`);
   assert.doesNotMatch(await desk.find("region", "Folders").innerText(), /(broken|other)\/Фото/);
+
+  await addFolderAt(desk, `${top}/other/Фото`);
+  await desk.sees(/The volume Foto-2 has no folder now/);
+  await desk.press("Yes");
+  await isDone(desk, "is in sync with /vol/Foto-2: 1 file");
+  async function deleteVolume(): Promise<void> {
+    await openForm(desk, "Delete a volume");
+    await desk.find("textbox", "Name of the volume").fill("Foto-2");
+    await desk.press("Delete volume");
+  }
+  await deleteVolume();
+  await desk.sees(/use "Remove a folder" first/);
+  await removeOther();
+  await deleteVolume();
+  await desk.press("Yes");
+  await isDone(desk, "Deleted the volume Foto-2");
+  assert.equal(Deno.readTextFileSync(`${top}/other/Фото/list.txt`), "tea\n");
 
   Deno.mkdirSync(`${lab.laptop.folder}/Фото`);
   await addFolderAt(phone, `${lab.laptop.folder}/Фото`);

@@ -208,6 +208,11 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
     choosesFrom: "vault",
     fields: (known) => choice("backup", "Backup", known),
   },
+  "delete-volume": {
+    purpose: "Delete the copy and the history that a removed folder has left on this node.",
+    verb: "Delete volume",
+    fields: ({ subject }) => text("volume", "Name of the volume", { required: true, value: subject }),
+  },
 };
 
 function choice(name: string, label: string, { choices = [], subject }: Known): Child {
@@ -274,7 +279,12 @@ function nodeName({ usualNodeName }: Known): Child {
 }
 
 function volumeName(): Child {
-  return text("as", "Name of the volume", {}, "By default, it is named after the folder.");
+  return text(
+    "as",
+    "Name of the volume",
+    {},
+    "By default, it is named after the folder. For a folder that you have moved, name its former volume.",
+  );
 }
 
 function thin(): Child {

@@ -12,6 +12,7 @@ export const FORM_NAMES = {
   "check-backup": { title: "Check a backup", icon: "done" },
   "remove-folder": { title: "Remove a folder", icon: "remove" },
   "remove-backup": { title: "Remove a backup", icon: "remove" },
+  "delete-volume": { title: "Delete a volume", icon: "remove" },
 } as const;
 
 export type Kind = keyof typeof FORM_NAMES;

@@ -57,7 +57,12 @@ export const view: View = async ({ signal }) => {
         h("ul", { class: "evidence" }, evidence.map((line) => h("li", {}, visible(line)))),
       h("p", {}, on && h("strong", {}, `On ${visible(on)}: `), visible(effect)),
       copyable(command),
-      volume && div("row", formButton("backup", volume)),
+      volume &&
+        div(
+          "row",
+          formButton("backup", volume),
+          command.startsWith("lux9 share ") && formButton("share", volume),
+        ),
       div("row spread", span("muted", visible(rule)), muteButton(finding, true)),
     );
   }
