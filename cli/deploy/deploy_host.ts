@@ -4,7 +4,7 @@ import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
-import { recordDeclared } from "../init/repeated_config.ts";
+import { recordDeclared, WOULD_BE_REFUSED } from "../init/repeated_config.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { shellWord } from "../base/output.ts";
 import { connectHost } from "./connect_host.ts";
@@ -148,8 +148,13 @@ async function takeSteps(
     if (!dryRun) await orderMesh(tree, ["role", name, role]);
     steps.push(`Change the role to ${role}`);
   }
+  // The trust that this command gives is no change by somebody on the host.
+  const isNews = (note: string) =>
+    !takesTranslators || !note.startsWith(`translatorsFrom: ${status.node} was set`);
   if (dryRun) {
-    notes.push(...report.notes);
+    const refusal = report.notes.find((note) => note.startsWith(WOULD_BE_REFUSED));
+    if (refusal !== undefined) throw new Error(refusal);
+    notes.push(...report.notes.filter(isNews));
     steps.push(...member ? [] : [`Join the mesh as ${name}`], ...report.pending);
     await settlePolicies(member?.key);
     await settleTrust(member?.key);
@@ -176,7 +181,7 @@ async function takeSteps(
   // `init` has not run if nothing was pending.
   if (host.yaml) await recordDeclared(homeFilesOn(ssh), host.yaml);
   steps.push(...report.steps);
-  notes.push(...report.notes);
+  notes.push(...report.notes.filter(isNews));
   await settlePolicies(report.key);
   if (report.startsAt === "login") throw new Error("The node would stop at logout");
   if (report.startsAt === undefined) {

@@ -2,6 +2,7 @@ import { basename, dirname, resolve } from "node:path";
 import { z } from "zod";
 import { type Checked, checkedYaml } from "../../lib/yaml/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
+import { parsePolicy } from "../../policies/text/mod.ts";
 import { contentsOf } from "../configuration/request.ts";
 import { Exit } from "../base/exit.ts";
 import { configIn } from "../init/declaration.ts";
@@ -16,7 +17,7 @@ const PATH = z.string().min(1).max(4096);
 const POLICIES = z.array(
   PATH.regex(
     /(^|\/)\w[\w.-]*\.yaml$/,
-    "must name a file such as team.yaml, of letters, digits, dots and dashes",
+    "must name a file that ends in .yaml, and has only letters, digits, dots and dashes before that",
   ),
 ).max(100).refine(
   (paths) => new Set(paths.map((path) => basename(path))).size === paths.length,
@@ -115,12 +116,15 @@ async function hostOf({ host, name, role, config, policies = [] }: Entry, folder
   const machine = host.replace(/^(ssh:\/\/)?(.*@)?|:\d+$/g, "");
   name ??= /^[\d.]+$/.test(machine) ? machine : machine.split(".")[0];
   if (!NAME.test(name)) throw new Exit("usage", `${host} makes no name for a node: give it one`);
+  const drafts = draftsOf(policies.map((path) => pathIn(folder, path)), {});
+  // Only the host can check the names in them.
+  for (const { label, text } of drafts) parsePolicy(label, text);
   return {
     host,
     name,
     role,
     yaml: config && await configIn(pathIn(folder, config)),
-    policies: draftsOf(policies.map((path) => pathIn(folder, path)), {}),
+    policies: drafts,
   };
 }
 

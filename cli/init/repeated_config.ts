@@ -6,6 +6,9 @@ import { keepAdditions, keepWithdrawals, parseConfig } from "../../node/config/m
 import { ignoreErrno, replaceFile } from "../../os/mod.ts";
 import { SERVICE_KEYS } from "../../services/mod.ts";
 
+/** Begins a note of a plan. `lux9 deploy --dry-run` fails for it. */
+export const WOULD_BE_REFUSED = "The configuration would be refused: ";
+
 /** The text that was declared last, with the entries that were withheld from it. */
 const DECLARED = "generations/declared.yaml";
 const INDEX = z.object({

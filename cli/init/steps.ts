@@ -1,3 +1,4 @@
+import { WOULD_BE_REFUSED } from "./repeated_config.ts";
 import { proxyVariable } from "../../lib/io/http_client.ts";
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -182,7 +183,7 @@ export async function plannedChanges(home: string, config: string): Promise<stri
     const { changes, warnings } = await declare(home, "plan", config);
     return [...changeLines(changes), ...warnings];
   } catch (thrown) {
-    return [`The configuration would be refused: ${reasonOf(thrown)}`];
+    return [`${WOULD_BE_REFUSED}${reasonOf(thrown)}`];
   }
 }
 

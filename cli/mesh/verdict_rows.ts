@@ -13,6 +13,7 @@ const WORDS = {
 };
 /** Longer than a node waits for a report. */
 const AWAIT_MS = 90_000;
+const LOOK_MS = 1000;
 
 /** Empty for anybody but the owner, and for a node that has no `/fleet.json`. */
 export async function readVerdicts(tree: Tree): Promise<NodeVerdict[]> {
@@ -22,10 +23,10 @@ export async function readVerdicts(tree: Tree): Promise<NodeVerdict[]> {
   });
 }
 
-/** Also waits for the nodes that are slow to answer, since a check must not pass them over. */
+/** Also waits for the nodes that are slow to answer or should be back soon, since a check must not pass them over. */
 export function awaitVerdicts(tree: Tree, timeoutMs = AWAIT_MS): Promise<NodeVerdict[]> {
   return pollUntil(
-    { timeoutMs, intervalMs: 0 },
+    { timeoutMs, intervalMs: LOOK_MS },
     () => read(tree),
     (nodes) => !nodes.some(({ isAwaited }) => isAwaited),
   );

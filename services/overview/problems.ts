@@ -40,6 +40,8 @@ export function problemsOf(lines: readonly Line[], facts: Facts): Problems {
   );
   const open = new Set([
     ...unsettled.map(problemIdOf),
+    // A node that has gone away has repaired nothing.
+    ...lines.filter(({ isAway }) => isAway).map(idOf),
     ...shownFindings(facts).flatMap(({ id, explains = [] }) => [id, ...explains]),
   ]);
   // A folder that is paused or starting does not know its standing problems.

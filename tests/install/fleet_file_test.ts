@@ -44,8 +44,9 @@ interopTest("a fleet file describes the whole fleet", missing, (t) =>
       `lux9 init --yes --found lab --name desk > /dev/null 2>&1; ${FILES}
       sed s/desk,/dsek,/ fleet.yaml > typo.yaml; ! lux9 deploy typo.yaml
       sed s/node:nas/node:nsa/ mesh.yaml > bad.yaml; sed s/mesh.yaml/bad.yaml/ fleet.yaml > typo.yaml; ! lux9 deploy typo.yaml
+      sed s/read/raed/ users.yaml > bad.yaml; sed s/users.yaml/bad.yaml/ fleet.yaml > typo.yaml; ! lux9 deploy typo.yaml --dry-run
       [ ! -e ann/.local ]`,
-      "…the voter dsek is neither…No host was deployed…nsa…",
+      "…the voter dsek is neither…No host was deployed…nsa…bad.yaml:1:…",
     );
     await step(
       "a dry run shows all steps, and takes none",
@@ -61,6 +62,11 @@ interopTest("a fleet file describes the whole fleet", missing, (t) =>
       "a second run changes nothing",
       "lux9 deploy fleet.yaml",
       "pi: unchanged…nas: unchanged…The mesh: unchanged\nNothing was changed\n",
+    );
+    await step(
+      "a dry run fails for a configuration that would be refused",
+      `echo 'mounts: [{at: /m, host: /nonexistent}]' > bad.yaml; ! lux9 deploy bob@nas --config bad.yaml --dry-run`,
+      "nas: failed: The configuration would be refused…",
     );
     await step(
       "a replaced host gets all of it back",

@@ -16,7 +16,7 @@ export interface NodeVerdict extends Pick<Report, "leftOut" | "unsettled"> {
   readonly ageMs?: number;
   /** Another node wrote these texts. */
   readonly problems: NonNullable<Report["problems"]>;
-  /** It was asked, and has no recent report yet. */
+  /** It was asked, and has no recent report yet. Or it should be on, and still has time to come back. */
   readonly isAwaited?: boolean;
 }
 
@@ -34,7 +34,9 @@ export function verdictOf({ report, awayMs, duty, ...node }: NodeFacts): NodeVer
     const { level = "unknown", problems = [], leftOut, unsettled } = report ?? {};
     return { ...node, level, problems, leftOut, unsettled };
   }
-  if (duty === undefined || awayMs < AWAY_MS_MAX) return { name, level: "away", problems: [] };
+  if (duty === undefined) return { name, level: "away", problems: [] };
+  // It may have been gone for days if this node has just started, so a check waits for it.
+  if (awayMs < AWAY_MS_MAX) return { name, level: "away", problems: [], isAwaited: true };
   return {
     name,
     level: "attention",

@@ -12,6 +12,8 @@ Deno.test("only a voter or a deployed host that stays away is a problem", () => 
   const levelOf = (facts: Omit<NodeFacts, "name">) => verdictOf({ name: "nas", ...facts }).level;
   assert.equal(levelOf({ awayMs: 1e9, report: { level: "attention" } }), "away");
   assert.equal(levelOf({ awayMs: AWAY_MS_MAX - 1, duty: "voter" }), "away");
+  assert.ok(verdictOf({ name: "nas", awayMs: 0, duty: "voter" }).isAwaited, "a check must not pass it over");
+  assert.ok(!verdictOf({ name: "laptop", awayMs: 0 }).isAwaited);
   assert.equal(levelOf({ awayMs: AWAY_MS_MAX, duty: "voter" }), "attention");
   assert.equal(levelOf({ awayMs: AWAY_MS_MAX, duty: "deployed host" }), "attention");
   assert.equal(levelOf({ duty: "voter" }), "unknown");
