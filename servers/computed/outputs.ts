@@ -42,6 +42,7 @@ import { Arriving } from "./arriving.ts";
 import { Children } from "../../lib/children.ts";
 import { filteredPage } from "../../lib/pages/filtered_page.ts";
 import { OutputListing } from "./output_listing.ts";
+import { OutputSource } from "./output_source.ts";
 import { outputName, recipeName } from "./recipe_name.ts";
 import { RecipeTexts } from "./recipe_text.ts";
 import { Removed } from "./removed.ts";
@@ -72,17 +73,31 @@ export interface OutputsOptions {
 
 type MemberAction = "walk" | "read" | "compute";
 
-/** A recipe's output, or a member of it. It exists while the recipe does, unless a stored file has its name. */
+/** A recipe's output, or a member of it. It exists while a recipe has that name, unless a stored file has its own. */
 class OutputNode {
   looked: ComputedStat = UNKNOWN;
   children: Children<OutputNode> | undefined;
 
   constructor(
-    readonly recipe: object,
-    readonly computed: Computed,
+    readonly source: OutputSource,
+    readonly qidPath: number,
+    public computed: Computed,
+    /** Where `computed` came from: the recipe's file or, for a member, its parent's `computed`. */
+    public origin: object,
     /** For a member of a tree. */
-    readonly place?: { readonly parent: OutputNode; readonly name: string; readonly qidPath: number },
+    readonly place?: { readonly parent: OutputNode; readonly name: string },
   ) {}
+
+  get recipe(): object {
+    return this.source.recipe;
+  }
+
+  /** Takes the file of the same type that a new recipe makes under this name. */
+  update(computed: Computed, origin: object): void {
+    if (computed !== this.computed) this.looked = UNKNOWN;
+    this.computed = computed;
+    this.origin = origin;
+  }
 }
 
 export interface WithOutputs {
@@ -106,7 +121,9 @@ export interface WithOutputs {
  */
 export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs {
   /** One for each recipe, as long as somebody refers to it. */
-  const nodes = new WeakMap<object, { readonly output: Resolvable; node?: OutputNode }>();
+  const outputs = new WeakMap<object, { readonly output: Resolvable; node?: OutputNode }>();
+  /** The outputs in each folder, by their type and the name of their recipe. */
+  const folders = new WeakMap<object, Children<OutputNode>>();
   const removed = new Removed();
   const arriving = new Arriving();
   const texts = new RecipeTexts(inner);
@@ -115,13 +132,58 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     return recipe !== undefined && await texts.isRecipe(recipe, call);
   }, options.onLimit);
 
+  function outputOfRecipe(recipe: object): { readonly output: Resolvable; node?: OutputNode } {
+    return outputs.getOrInsertComputed(recipe, () => ({ output: options.make(recipe) }));
+  }
+
   function outputNode(recipe: object, call: RequestContext): MaybePromise<OutputNode> {
-    const known = nodes.getOrInsertComputed(recipe, () => ({ output: options.make(recipe) }));
-    return then(
-      known.output.resolve(call),
-      (computed) =>
-        known.node?.computed === computed ? known.node : known.node = new OutputNode(recipe, computed),
-    );
+    const known = outputOfRecipe(recipe);
+    const dir = inner.parent(recipe);
+    const name = inner.name(recipe);
+    return then(known.output.resolve(call), (computed) => {
+      const nodes = folders.getOrInsertComputed(dir, () => new Children());
+      const key = `${name}/${computed.type}`;
+      const qidPath = computedPath(inner.qid(dir).path, key);
+      let node = nodes.get(key);
+      if (node?.qidPath !== qidPath) {
+        node = nodes.set(
+          key,
+          new OutputNode(new OutputSource(inner, dir, name, recipe), qidPath, computed, recipe),
+        );
+      }
+      node.source.retarget(recipe);
+      node.update(computed, recipe);
+      return known.node = node;
+    });
+  }
+
+  /** Lets a node that a client has kept show the recipe that has the name now. ENOENT where there is none. */
+  function follow(node: OutputNode, call: RequestContext): MaybePromise<void> {
+    // A recipe has just walked to its inputs.
+    if (options.isEvaluating?.(call)) return;
+    const { place, source } = node;
+    if (place) {
+      return then(follow(place.parent, call), () => {
+        const origin = place.parent.computed;
+        if (origin === node.origin) return;
+        return then(origin.walk!(place.name, call), (computed) => node.update(alike(node, computed), origin));
+      });
+    }
+    return then(inner.walk(source.dir, source.name, call), (recipe) => {
+      if (recipe === node.origin) return;
+      return then(mayBeRecipe(recipe) && texts.isRecipe(recipe, call), (isRecipe) => {
+        if (!isRecipe) throw new NineError("ENOENT", `${source.name} is no longer a recipe`);
+        return then(outputOfRecipe(recipe).output.resolve(call), (computed) => {
+          node.update(alike(node, computed), recipe);
+          source.retarget(recipe);
+        });
+      });
+    });
+  }
+
+  function alike(node: OutputNode, computed: Computed): Computed {
+    if (computed.type === node.computed.type) return computed;
+    throw new NineError("ESTALE", `${nameOf(node)} is a ${computed.type} now: open it again by its path`);
   }
 
   function member(dir: OutputNode, name: string, call: RequestContext): MaybePromise<OutputNode> {
@@ -129,15 +191,22 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       throw new NineError("ENOTDIR", `${nameOf(dir)} is a computed file`);
     }
     checkMember(dir, "walk", call);
-    return then(dir.computed.walk!(name, call), (computed) => {
-      const qidPath = computedPath(qidPathOf(dir), name);
-      if (isRemoved(qidPath, call)) throw new NineError("ENOENT", `${name} was just removed`);
+    const origin = dir.computed;
+    return then(origin.walk!(name, call), (computed) => {
+      const qidPath = computedPath(dir.qidPath, name);
+      if (isRemoved(dir, qidPath, call)) throw new NineError("ENOENT", `${name} was just removed`);
       const children = dir.children ??= new Children();
       const before = children.get(name);
       const isAlike = before?.computed.type === computed.type &&
         before.computed.constructor === computed.constructor;
-      if (isAlike && before.place!.qidPath === qidPath) return before;
-      return children.set(name, new OutputNode(dir.recipe, computed, { parent: dir, name, qidPath }));
+      if (!isAlike) {
+        return children.set(
+          name,
+          new OutputNode(dir.source, qidPath, computed, origin, { parent: dir, name }),
+        );
+      }
+      if (before.origin !== origin) before.update(computed, origin);
+      return before;
     });
   }
 
@@ -202,7 +271,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   function walk(dir: object, name: string, call: RequestContext): MaybePromise<object> {
-    if (dir instanceof OutputNode) return member(dir, name, call);
+    if (dir instanceof OutputNode) return then(follow(dir, call), () => member(dir, name, call));
     const orOutput = (thrown: unknown): MaybePromise<object> => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       return then(find(dir, name, call), (output) => {
@@ -214,25 +283,23 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     return recover(() => inner.walk(dir, name, call), orOutput);
   }
 
-  const nameOf = (node: OutputNode): string => {
-    if (node.place) return node.place.name;
-    const name = inner.name(node.recipe);
-    return outputName(name) ?? name;
-  };
+  const nameOf = ({ place, source }: OutputNode): string =>
+    place?.name ?? outputName(source.name) ?? source.name;
   /** From the recipe's folder. */
   const pathOf = (node: OutputNode): string =>
     node.place ? `${pathOf(node.place.parent)}/${node.place.name}` : nameOf(node);
-  const qidPathOf = (node: OutputNode) =>
-    node.place?.qidPath ?? computedPath(inner.qid(node.recipe).path, "output");
-  const qidOf = (node: OutputNode) => computedQid(qidPathOf(node), node.looked, node.computed.type);
-  const memberQid = (path: U64) => ({ type: Qt.FILE, version: 0, path });
-  const isRemoved = (path: U64, call: RequestContext) =>
-    removed.has(memberQid(path)) && !options.isEvaluating?.(call);
+  const qidOf = (node: OutputNode) => computedQid(node.qidPath, node.looked, node.computed.type);
+  /** A removed member reappears with a new recipe, which is its version here. */
+  const memberQid = ({ recipe }: OutputNode, path: U64) => (
+    { type: Qt.FILE, version: Number(inner.qid(recipe).path), path }
+  );
+  const isRemoved = (dir: OutputNode, path: U64, call: RequestContext) =>
+    removed.has(memberQid(dir, path)) && !options.isEvaluating?.(call);
   const passed = (handle: unknown): unknown => handle instanceof OutputListing ? handle.inner : handle;
   const readOnly = (node: OutputNode): never => {
     throw new NineError(
       "EROFS",
-      `${nameOf(node)} is computed from ${inner.name(node.recipe)}: change that, or its inputs`,
+      `${nameOf(node)} is computed from ${node.source.name}: change that, or its inputs`,
     );
   };
 
@@ -257,7 +324,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
         (members) =>
           then(
             inner.getattr(node.recipe, undefined, call),
-            (from) => new OpenDirectory(members, from, qidPathOf(node), outputAttr),
+            (from) => new OpenDirectory(members, from, node.qidPath, outputAttr),
           ),
       );
     }
@@ -267,19 +334,34 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     });
   }
 
+  function getxattr(node: OutputNode, name: string, call: RequestContext): MaybePromise<Uint8Array> {
+    checkMember(node, "read", call);
+    if (name === SOURCE_XATTR) return inner.getxattr!(node.recipe, name, call);
+    if (name === WATCHED_XATTR && call.user.standing === "owner") options.onWatch?.(node.computed);
+    if (name.startsWith(MAKE_XATTR) && name.endsWith(SUBTREE_SUFFIX) && !removed.isEmpty) {
+      throw new NineError(
+        "ENODATA",
+        `Outputs were just removed, which only the listings of ${nameOf(node)} show`,
+      );
+    }
+    return explained(node.computed, name, { name: nameOf(node), qidPath: node.qidPath }, call);
+  }
+
   const server: Server = {
     ...inner,
     qid: (node) => node instanceof OutputNode ? qidOf(node) : inner.qid(node),
     name: (node) => node instanceof OutputNode ? nameOf(node) : inner.name(node),
-    parent: (node) =>
-      node instanceof OutputNode ? node.place?.parent ?? inner.parent(node.recipe) : inner.parent(node),
+    parent: (node) => node instanceof OutputNode ? node.place?.parent ?? node.source.dir : inner.parent(node),
     ...(inner.holderOfNew &&
       { holderOfNew: (dir) => dir instanceof OutputNode ? dir : inner.holderOfNew!(dir) }),
     walk,
-    hold: (node) => inner.hold?.(node instanceof OutputNode ? node.recipe : node),
-    drop: (node) => inner.drop?.(node instanceof OutputNode ? node.recipe : node),
-    getattr: (node, handle, call) =>
-      node instanceof OutputNode ? getattr(node, handle, call) : inner.getattr(node, passed(handle), call),
+    hold: (node) => node instanceof OutputNode ? node.source.hold() : inner.hold?.(node),
+    drop: (node) => node instanceof OutputNode ? node.source.drop() : inner.drop?.(node),
+    getattr(node, handle, call) {
+      if (!(node instanceof OutputNode)) return inner.getattr(node, passed(handle), call);
+      // An open file keeps its contents.
+      return then(handle ? undefined : follow(node, call), () => getattr(node, handle, call));
+    },
     setattr(node, change, handle, call) {
       if (node instanceof OutputNode) return Object.keys(change).length > 0 ? readOnly(node) : undefined;
       const changed = inner.setattr?.(node, change, passed(handle), call);
@@ -288,7 +370,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       return then(changed, () => arriving.dated(inner.qid(node).path));
     },
     open(node, flags, call) {
-      if (node instanceof OutputNode) return open(node, flags, call);
+      if (node instanceof OutputNode) return then(follow(node, call), () => open(node, flags, call));
       const isDirectory = (inner.qid(node).type & Qt.DIR) !== 0;
       const opened = inner.open?.(node, flags, call);
       if (!isDirectory) return opened;
@@ -338,12 +420,12 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     },
     lend: (node, handle, offset, length, call) =>
       node instanceof OutputNode ? undefined : inner.lend?.(node, handle, offset, length, call),
-    list: (_dir, handle, cookie, max, withAttr, call): MaybePromise<Entry[]> =>
+    list: (dir, handle, cookie, max, withAttr, call): MaybePromise<Entry[]> =>
       handle instanceof OpenDirectory
         ? filteredPage(
           cookie,
           (from) => handle.list(from, max, withAttr),
-          ({ qid }) => !isRemoved(qid.path, call),
+          ({ qid }) => !isRemoved(dir as OutputNode, qid.path, call),
         )
         : (handle as OutputListing).list(cookie, max, withAttr, call),
     locks: (node, handle, isLocked) =>
@@ -354,8 +436,8 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     remove: (node, call) =>
       node instanceof OutputNode
         ? then(
-          inner.removable?.(node.recipe, call),
-          () => removed.add(node.place ? memberQid(node.place.qidPath) : inner.qid(node.recipe)),
+          then(follow(node, call), () => inner.removable?.(node.recipe, call)),
+          () => removed.add(node.place ? memberQid(node, node.qidPath) : inner.qid(node.recipe)),
         )
         : takeAway(node, call, () => inner.remove?.(node, call)),
     rename(node, dir, name, noReplace, call) {
@@ -379,23 +461,15 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
         throw new NineError("EINVAL", `${nameOf(node)} is not a symbolic link`);
       }
       checkMember(node, "read", call);
-      return node.computed.readlink!(call);
+      return then(follow(node, call), () => node.computed.readlink!(call));
     },
-    statfs: (node, call) => inner.statfs!(node instanceof OutputNode ? node.recipe : node, call),
+    statfs: (node, call) =>
+      node instanceof OutputNode
+        ? then(follow(node, call), () => inner.statfs!(node.recipe, call))
+        : inner.statfs!(node, call),
     getxattr(node, name, call) {
-      if (!(node instanceof OutputNode)) {
-        return name === HIDING_XATTR ? hiding(node, call) : inner.getxattr!(node, name, call);
-      }
-      checkMember(node, "read", call);
-      if (name === SOURCE_XATTR) return inner.getxattr!(node.recipe, name, call);
-      if (name === WATCHED_XATTR && call.user.standing === "owner") options.onWatch?.(node.computed);
-      if (name.startsWith(MAKE_XATTR) && name.endsWith(SUBTREE_SUFFIX) && !removed.isEmpty) {
-        throw new NineError(
-          "ENODATA",
-          `Outputs were just removed, which only the listings of ${nameOf(node)} show`,
-        );
-      }
-      return explained(node.computed, name, { name: nameOf(node), qidPath: qidOf(node).path }, call);
+      if (node instanceof OutputNode) return then(follow(node, call), () => getxattr(node, name, call));
+      return name === HIDING_XATTR ? hiding(node, call) : inner.getxattr!(node, name, call);
     },
     listxattr: (node, call) => node instanceof OutputNode ? [] : inner.listxattr!(node, call),
     setxattr: (node, name, value, flags, call) =>

@@ -16,6 +16,7 @@ import {
   then,
 } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
+import { recover } from "../../lib/async/maybe_promise.ts";
 import { checkRootAname } from "../../lib/aname.ts";
 import { Children } from "../../lib/children.ts";
 import {
@@ -80,10 +81,10 @@ interface ViewLocation {
 
 /** The place in the tree that a node stands for. The members of a tree share its input's place. */
 interface Target {
+  /** It changes for the nodes that go by their source's name: see `goesByName`. */
   node: object;
   /** Reference count. The node is held while it is above 0. */
   held: number;
-  /** A save replaces the source, so a writable view goes by the source's name, and `node` changes. */
   readonly isWritable: boolean;
 }
 
@@ -160,7 +161,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       pipeline,
       target,
       computed,
-      qidPath: parent && (parent.computed || target?.isWritable)
+      qidPath: parent && (parent.computed || goesByName(target, computed))
         ? computedPath(parent.qidPath, name)
         : target
         ? computedPath(files.qid(target.node).path, pipeline)
@@ -182,13 +183,14 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     call: RequestContext,
   ): MaybePromise<Node> {
     const children = parent.children ??= new Children();
+    const isFile = !(files.qid(target).type & (Qt.DIR | Qt.SYMLINK));
     const known = (isWritable: boolean) => {
       const before = children.get(name);
       if (before?.target?.isWritable !== isWritable) return undefined;
-      if (isWritable) retarget(before.target, target);
+      if (isFile && goesByName(before.target, before.computed)) retarget(before.target, target);
       return before.target.node === target ? before : undefined;
     };
-    if (files.qid(target).type & (Qt.DIR | Qt.SYMLINK)) {
+    if (!isFile) {
       const place = { node: target, held: 0, isWritable: false };
       return known(false) ?? children.set(name, node(parent, name, pipeline, place, undefined));
     }
@@ -214,16 +216,19 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
   }
 
   /** The node of the source itself, for the members of its tree too. */
-  const topOf = (at: Node): Node => at.parent!.computed ? topOf(at.parent!) : at;
+  const topOf = (at: Node): Node => at.parent?.computed ? topOf(at.parent) : at;
 
-  /** Lets a writable view show the file that has its source's name now, for clients that walked to it before. */
+  /** Lets a writable view or a tree show the file that has its source's name now, for clients that walked to it before. */
   function follow(at: Node, call: RequestContext): MaybePromise<void> {
-    if (!at.target?.isWritable) return;
-    const { parent, name } = topOf(at);
-    try {
-      const found = then(files.walk(parent!.target!.node, name, call), (now) => retarget(at.target!, now));
-      return found instanceof Promise ? found.catch(() => {}) : found;
-    } catch { /* A removed source goes on serving those who hold it. */ }
+    const { parent, name, target, computed } = topOf(at);
+    if (!parent?.target || !goesByName(target, computed)) return;
+    return recover(
+      () => then(files.walk(parent.target!.node, name, call), (now) => retarget(target!, now)),
+      (thrown) => {
+        // The view of a removed source goes on serving the editors that hold it.
+        if (!target!.isWritable) throw thrown;
+      },
+    );
   }
 
   async function refused(): Promise<Node> {
@@ -391,7 +396,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     },
     getattr: (at, opened, call) =>
       at.target
-        ? getattr(at, opened, call)
+        ? then(opened ? undefined : follow(at, call), () => getattr(at, opened, call))
         : plainAttr(qid(at), isStdin(at) ? S.IFREG | 0o666 : S.IFDIR | 0o555, options.uid, options.gid),
     setattr(at, change, handle, call) {
       if (Object.keys(change).length === 0) return;
@@ -476,6 +481,14 @@ function refuseBlindAppend({ name, edits, toldEmpty }: Node, edited: Edited): vo
     "EBUSY",
     `The write would overwrite the start of ${name}, whose length was unknown: try again in a second`,
   );
+}
+
+/**
+ * Whether an output belongs to its source's name, and so outlasts a replacement of that file. Each save of a view
+ * replaces it, and clients keep directories: in their caches, and as working directories.
+ */
+function goesByName(target: Target | undefined, computed: Computed | undefined): boolean {
+  return target !== undefined && (target.isWritable || computed?.type === "directory");
 }
 
 function attrOf({ target }: Node): typeof computedAttr {

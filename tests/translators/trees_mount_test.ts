@@ -1,6 +1,6 @@
 /** Trees through the mount, with the programs that users have. */
 import { strictEqual } from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { Rig, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { whyNot } from "./computing_node.ts";
 import { eventually } from "../support/slowness.ts";
@@ -27,3 +27,39 @@ Deno.test({ name, ignore: reason !== undefined }, async () => {
   strictEqual(await run("stat -c %A volume/d/t volume/d/t/a | cut -c1-4"), "drwx\ndrwx");
   strictEqual(await run("rm -rf volume/d; ls volume"), "");
 });
+
+const replaced = "a computed folder follows the name of its recipe or archive, also as a working directory";
+
+Deno.test({ name: replaced, ignore: reason !== undefined }, async () => {
+  await using rig = await Rig.start();
+  await using mount = await rig.mount();
+  const { directory } = mount;
+  // The folder to write in, and the same in the mount.
+  for (const [written, read] of [[`${directory}/volume`, "volume"], [rig.hostFolder, "host"]]) {
+    const run = (script: string) =>
+      sh(`cd "$1"; ${script}`, written, `${directory}/${read}`, `${directory}/x/tar/${read}`);
+    await run(`mkdir in; seq 9 >in/a; printf 'each: in/*\\nas: "d/{stem}one"\\npipe: head:1\\n' >out.fn`);
+    await eventually(() => existsSync(`${directory}/${read}/out`), "the folder shows");
+    strictEqual(
+      await run(`cd "$2/out/d"; cat aone; sed -i s/:1/:2/ "$1/out.fn"; cat aone "$2/out/d/aone"
+        sed -i s/one/two/ "$1/out.fn"; ls . "$2/out/d" | grep -x '[a-z]*'; cat atwo`).then(words),
+      "1 1 2 1 2 atwo atwo 1 2",
+    );
+    strictEqual(
+      await run(`cd "$2/out/d"; printf 'from: in/a\\npipe: head:3\\n' >"$1/new"; mv "$1/new" "$1/out.fn"
+        cat atwo || echo gone`),
+      "gone",
+    );
+    await eventually(() => statSync(`${directory}/${read}/out`).isFile(), "the folder becomes a file");
+    strictEqual(await run('cat "$2/out"').then(words), "1 2 3");
+    strictEqual(
+      await run(`tar -cf a.tar in; echo new >in/a; tar -cf b.tar in; cd "$3/a.tar/in"; head -1 a
+        mv "$1/b.tar" "$1/a.tar"; cat a "$3/a.tar/in/a"; rm "$1/a.tar"; cat a || echo gone`).then(words),
+      "1 new new gone",
+    );
+  }
+});
+
+function words(text: string): string {
+  return text.trim().split(/\s+/).join(" ");
+}
