@@ -568,3 +568,12 @@
       over (order by k) before from t)
   input: "a\n1\n"
   output: "n,kept,pads\n30000,29994,30000\n"
+- name: names are no amounts because one begins with a digit
+  quiet: true
+  with: { query: "select count(distinct name) n, max(name) last from input where name > '1'" }
+  input: "name\n3COM\nCisco\nIntel\n"
+  output: "n,last\n3,Intel\n"
+- name: tidy=false keeps the blanks around a text
+  with: { query: "select count(distinct name) n from input", tidy: false }
+  input: "name,id\nCisco,1\nCisco ,2\n"
+  output: "n\n2\n"

@@ -4,7 +4,8 @@
 
 mod pattern;
 
-use std::io::{self, Write};
+use std::cell::RefCell;
+use std::io::{self, Read, Write};
 use std::process::ExitCode;
 
 use filter::{Encoding, Failure, Output, Reading, Text};
@@ -49,7 +50,8 @@ fn main() -> ExitCode {
                 searcher.search_reader(&matcher, input, &mut lines)?;
                 writeln!(output, "{}", lines.0)?;
             } else {
-                searcher.search_reader(&matcher, input, Printer(output))?;
+                let output = RefCell::new(output);
+                searcher.search_reader(&matcher, Flushing { input, output: &output }, Printer(&output))?;
             }
             Ok(())
         },
@@ -75,19 +77,34 @@ impl Sink for &mut Counter {
     }
 }
 
-struct Printer<'a>(&'a mut Output);
+/// Flushes the matches before each read. If an earlier stage has failed, the read ends this module at once, and the
+/// next stage may need no more than these matches.
+struct Flushing<'a, 'b, R> {
+    input: R,
+    output: &'a RefCell<&'b mut Output>,
+}
 
-impl Sink for Printer<'_> {
+impl<R: Read> Read for Flushing<'_, '_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.output.borrow_mut().flush()?;
+        self.input.read(buffer)
+    }
+}
+
+struct Printer<'a, 'b>(&'a RefCell<&'b mut Output>);
+
+impl Sink for Printer<'_, '_> {
     type Error = io::Error;
 
     fn matched(&mut self, _: &Searcher, found: &SinkMatch<'_>) -> io::Result<bool> {
+        let mut output = self.0.borrow_mut();
         if let Some(number) = found.line_number() {
-            write!(self.0, "{number}:")?;
+            write!(output, "{number}:")?;
         }
-        self.0.write_all(found.bytes())?;
+        output.write_all(found.bytes())?;
         // The last line of the input may lack its end; the output's does not.
         if found.bytes().last() != Some(&b'\n') {
-            self.0.write_all(b"\n")?;
+            output.write_all(b"\n")?;
         }
         Ok(true)
     }

@@ -1,5 +1,6 @@
 import { decode, joined } from "./encoding.ts";
 import { host, STDERR, STDIN, variable } from "./host.ts";
+import { flushWhole } from "./output.ts";
 
 const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 10;
@@ -182,6 +183,8 @@ export class Input {
   }
 
   #fill(into: Uint8Array, offset: number | undefined): Uint8Array {
+    // If an earlier stage has failed, the read ends this run. The next stage may need no more than the output so far.
+    if (offset === undefined) flushWhole();
     let filled = 0;
     while (filled < into.length) {
       const count = host.read(

@@ -13,12 +13,19 @@ let gathered = "";
 export function print(data: string | Uint8Array): void {
   if (typeof data === "string") {
     gathered += data;
-    // The next text may have the other half of a character.
-    if (gathered.length >= GATHERED_CHARS_MAX && !/[\ud800-\udbff]/.test(data.slice(-1))) flush();
+    if (gathered.length >= GATHERED_CHARS_MAX) flushWhole();
   } else {
     flush();
     host.write(STDOUT, data);
   }
+}
+
+/** Like `flush`, but keeps half a character, whose other half the next text may have. */
+export function flushWhole(): void {
+  const half = /[\ud800-\udbff]/.test(gathered.slice(-1)) ? gathered.slice(-1) : "";
+  if (half) gathered = gathered.slice(0, -1);
+  flush();
+  gathered = half;
 }
 
 export function flush(): void {

@@ -405,7 +405,8 @@ impl<'a> Column<'a> {
     /// SQLite takes the digits at the start of a text, or 0, and says nothing.
     fn check_text(&self, uses: &[Use], query: &Query) -> Result<(), Failure> {
         let texts = || self.cells().filter(|cell| matches!(self.stored(*cell), ValueRef::Text(_)));
-        let example = if uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared)) {
+        let is_used_as_number = uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared));
+        let example = if is_used_as_number {
             texts()
                 .find(|cell| number(cell.text).is_none())
                 .or_else(|| texts().find(|_| uses.contains(&Use::Compared)))
@@ -416,12 +417,22 @@ impl<'a> Column<'a> {
             None
         };
         let Some(cell) = example else { return Ok(()) };
+        let refuses = number(cell.text).is_none() && self.is_computed_with(cell, uses, query);
+        // A name such as `3COM` among other names does not make them amounts. Bare numbers weigh more: they may be keys.
+        let is_plain_text = || {
+            let count = texts().filter(|cell| !is_missing(cell.text.trim())).count();
+            2 * texts().filter(|cell| is_like_amount(cell.text)).count() < count
+                && 10 * texts().filter(|cell| number(cell.text).is_some()).count() < count
+        };
+        if !refuses && !is_used_as_number && is_plain_text() {
+            return Ok(());
+        }
         let message = format!(
             "The column {:?} is text, such as {:?}: it is compared as text, and counts as its first digits or as 0. replace() and cast() can make numbers of it",
             self.name,
             format!("{:.40}", cell.text)
         );
-        refuse_or_note(message, number(cell.text).is_none() && self.is_computed_with(cell, uses, query))
+        refuse_or_note(message, refuses)
     }
 
     /// Whether the query would calculate with a text, or rank it among numbers. SQLite would make an answer up.
