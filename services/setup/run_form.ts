@@ -5,7 +5,7 @@ import { visible } from "../../lib/text/escape.ts";
 import { httpFolder, isInMesh } from "../../node/home/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
-import { exists, Exit, ignoreErrnoSync } from "../../os/mod.ts";
+import { exists, Exit, ignoreErrnoSync, isWithin } from "../../os/mod.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { foldersOf } from "../jobs/folders/folder_files.ts";
 import { setUpInOwnVolume } from "../jobs/folders/set_up_folder.ts";
@@ -15,7 +15,7 @@ import { shareSynced, shareVolume, termsText } from "../jobs/sharing/share.ts";
 import { subscribeOn } from "../jobs/sharing/subscribe.ts";
 import { backUp } from "../jobs/vaults/back_up.ts";
 import { bucketSettings } from "../jobs/vaults/bucket_settings.ts";
-import { loadFormat } from "../jobs/vaults/client.ts";
+import { loadFormat, vaultsOf } from "../jobs/vaults/client.ts";
 import { type Form, homeOption, isPath, restoreCommand } from "./form_text.ts";
 import { checkBackup, deleteVolume, removeBackup, removeFolderBy } from "./upkeep_forms.ts";
 import { freeVolumeName } from "../jobs/folders/default_place.ts";
@@ -72,6 +72,7 @@ async function backup(ui: WebFrontEnd, tree: Tree, form: Form<"backup">): Promis
   // The job would otherwise look for a folder of that name in the node's working directory.
   if (!isPath(source)) await volumeOf(tree, source);
   await checkFolderOptions(tree, form);
+  if (isPath(source)) await confirmSeparateBackup(ui, tree, realFolder(withUserFolder(source)));
   await backUp(ui, tree, {
     what: withUserFolder(source),
     name: withUserFolder(vault),
@@ -87,6 +88,19 @@ async function backup(ui: WebFrontEnd, tree: Tree, form: Form<"backup">): Promis
       );
     },
   }, form);
+}
+
+/** A folder that was removed would get a second volume, and all its files would be stored again. */
+async function confirmSeparateBackup(ui: WebFrontEnd, tree: Tree, folder: string): Promise<void> {
+  const volume = newVolumeNameOf(folder);
+  const isInUse = (await foldersOf(tree)).some((one) =>
+    one.folder === folder || isWithin(one.path, `/vol/${volume}`)
+  );
+  if (isInUse || !(await vaultsOf(tree)).vaults.some((row) => row.volume === volume)) return;
+  ui.confirm(
+    `The volume ${volume} has a backup, and no folder now. If it was this folder's, cancel and use "Add a folder" to go on with that backup.\n` +
+      "Start a separate backup, which stores all files again?",
+  );
 }
 
 /** The job refuses these too, but its advice names options that only the command has. */

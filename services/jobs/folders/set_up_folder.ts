@@ -135,7 +135,8 @@ export async function setUpInOwnVolume(
 function continuationQuestion(folder: string, volume: string): string {
   return [
     `The volume ${volume} has no folder now. If it was this folder's, you can go on with its history, its backup and its share.`,
-    "Each side then gets the files that only the other has, so the nodes that share the volume get them too.",
+    "The volume, and all nodes that share it, then get the folder's files, except for those that .lux9ignore names. A file that differs may become a conflict.",
+    "Files that the folder lacks are put into it. But if it was missing when you removed it, they count as deleted, and stay only in History.",
     visible(`Sync ${folder} with ${volume}? With No, it gets a new volume.`),
   ].join("\n");
 }

@@ -72,7 +72,9 @@ export async function shareSynced(
     ) {
       throw new Exit(
         "failed",
-        `This node already has a volume ${name}: choose another name ${howToName(ui.hasForms)}`,
+        `This node already has a volume ${name}: choose another name ${howToName(ui.hasForms)}${
+          ui.hasForms ? '. If it was this folder\'s, "Add a folder" goes on with it and its share' : ""
+        }`,
       );
     }
     await checkName(tree, name, folder, "--sync", ui.hasForms);

@@ -336,7 +336,9 @@ async function acceptReadOnlyOverOwnFile({ lab, desk, phone }: Story): Promise<v
   await phone.sees(new RegExp(`your own versions stay beside the shared files.*${renamed}`));
 }
 
-async function checkAndRemoveBackup({ desk, lab, vault, paperKey, expected }: Story): Promise<void> {
+async function checkAndRemoveBackup(
+  { desk, lab, vault, paperKey, expected, onDesktop }: Story,
+): Promise<void> {
   async function check(repairs: boolean): Promise<void> {
     await openForm(desk, "Check a backup");
     await desk.find("textbox", "Paper key").fill(paperKey);
@@ -349,6 +351,18 @@ async function checkAndRemoveBackup({ desk, lab, vault, paperKey, expected }: St
   Deno.removeSync(files.reduce((a, b) => Deno.statSync(a).size > Deno.statSync(b).size ? a : b));
   await check(true);
   await desk.sees(/can be restored/);
+
+  await openForm(desk, "Remove a folder");
+  await desk.find("combobox", "Folder").selectOption(onDesktop);
+  await desk.press("Remove folder");
+  await desk.press("Yes");
+  await desk.sees(/Its backup keeps what it has/);
+  await openForm(desk, "Set up a backup");
+  await desk.find("textbox", "Folder to back up").fill(onDesktop);
+  await desk.find("textbox", "Backup location").fill(vault);
+  await desk.press("Start backup");
+  await desk.sees(/use "Add a folder" to go on with that backup/);
+  await desk.press("Cancel");
 
   await openForm(desk, "Remove a backup");
   await desk.press("Remove backup");
