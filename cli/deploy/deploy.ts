@@ -51,7 +51,8 @@ error as it begins. Afterwards, ssh HOST .local/bin/lux9 runs commands there.
 A fleet file looks like this. Only hosts is required:
 
   hosts:
-    - {host: ann@pi, name: pi, role: member, config: pi.yaml, policies: [users.yaml]}
+    - {host: ann@pi, name: pi, role: member, config: pi.yaml}
+    - {host: bob@nas, policies: [users.yaml]}
   voters: [pi, nas, desk]
   policies: [mesh.yaml]
   translators: [shout.ts]
