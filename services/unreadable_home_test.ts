@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { PartNotes } from "../faces/http/part_notes.ts";
-import { isFromUser } from "../faces/http/peer_user.ts";
+import { peerUser } from "../faces/http/peer_user.ts";
 import { Journal } from "../mesh/consensus/agreed/journal.ts";
 import { MeshFolder } from "../mesh/runtime/mod.ts";
 import { Generations, parseConfig } from "../node/config/mod.ts";
@@ -99,5 +99,5 @@ Deno.test("a failed read does not take users out of the groups that policies den
 Deno.test("the user of a connection is not judged by half of the socket tables", async () => {
   using _failing = failReads(/tcp6$/);
   const peer = { transport: "tcp", hostname: "127.0.0.1", port: 1 } as const;
-  await assert.rejects(isFromUser(peer, 2, 0), errno("EMFILE"));
+  await assert.rejects(peerUser(peer, 2), errno("EMFILE"));
 });

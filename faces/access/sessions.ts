@@ -8,8 +8,13 @@ const RENEWAL_MS = 60_000;
 /** Of one name and maker. The session that would expire first is dropped first. */
 const SESSIONS_MAX = 16;
 
-/** Trades a token or a ticket for a session, and returns the session's text. */
-export async function startSession(from: Token, tokens: Tokens, browser: string): Promise<string> {
+/** Trades a token or a ticket for a session, and returns the session's text. With `uid`, only that user's processes may use it. */
+export async function startSession(
+  from: Token,
+  tokens: Tokens,
+  browser: string,
+  uid?: number,
+): Promise<string> {
   const { id, kind, user, scopes, name } = from;
   const { parent, madeBy } = kind === "ticket" ? from : lineageOf(from);
   // Of two requests with one ticket, the second fails here.
@@ -22,6 +27,7 @@ export async function startSession(from: Token, tokens: Tokens, browser: string)
     scopes,
     name,
     browser,
+    uid,
     parent,
     madeBy,
     expires: tokens.cappedEnd(Date.now() + IDLE_MS, parent),

@@ -36,7 +36,7 @@ export interface NewToken extends Grant {
   readonly madeBy?: string;
   /** Of a session, as "Firefox on Android". */
   readonly browser?: string;
-  /** Of a ticket: only a process of this user on this machine may use it. */
+  /** Of a ticket or a session: only a process of this user on this machine may use it. */
   readonly uid?: number;
   /** Of a share link. `folder` is the mark of its folder, and is absent for a file. `sources` are the marks of what fed its path. */
   readonly target?: { readonly folder?: string; readonly sources?: readonly string[] };

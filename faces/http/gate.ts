@@ -5,7 +5,7 @@ import { errorResponse, HttpError, statusOf } from "./errors.ts";
 import type { Caller, Face, FaceNode } from "./face.ts";
 import { rawPath } from "./paths.ts";
 import { noticePage } from "./plain_page.ts";
-import { answerSession, credentialOf, hasProxyPassword, SESSION_PATH } from "./session.ts";
+import { answerSession, checkPeerUser, credentialOf, hasProxyPassword, SESSION_PATH } from "./session.ts";
 import { checkOrigin, checkUrl, publicHosts, type Site } from "./site.ts";
 
 /** Every answer has these, unless its face sets them. The sandbox gives a user's HTML no scripts and no origin. */
@@ -95,11 +95,12 @@ export class Gate {
       return await this.#forward(face, request, visitor, base);
     }
     checkOrigin(request, site);
-    const cookieSite = { isSecure: site.isSecure, port: site.port, base };
+    const cookieSite = { isSecure: site.isSecure, isBehindProxy: site.isBehindProxy, port: site.port, base };
     if (rawPath(request.url) === SESSION_PATH) {
       return await answerSession(request, cookieSite, peer, this.callers, this.node.setupRights);
     }
     const caller = await this.callers.of(credentialOf(request, cookieSite));
+    await checkPeerUser(caller.token, peer, site.port);
     renewSession(caller.token, this.callers.tokens);
     site.assign(peer, caller.tokenId);
     return await this.#forward(face, request, caller, base);

@@ -1,12 +1,19 @@
-import { endSession, renewSession, type SetupRights, startSession, Tokens } from "../access/mod.ts";
+import {
+  endSession,
+  renewSession,
+  type SetupRights,
+  startSession,
+  type Token,
+  Tokens,
+} from "../access/mod.ts";
 import { readBody } from "./body.ts";
 import { browserName } from "./browser_name.ts";
 import type { Callers } from "./callers.ts";
 import { HttpError } from "./errors.ts";
-import { isFromUser } from "./peer_user.ts";
+import { peerUser } from "./peer_user.ts";
 import type { Site } from "./site.ts";
 
-type CookieSite = Pick<Site, "isSecure" | "port" | "base">;
+type CookieSite = Pick<Site, "isSecure" | "isBehindProxy" | "port" | "base">;
 
 export const SESSION_PATH = "/api/v1/session";
 /** The longest that browsers allow. The node decides when a session ends. */
@@ -54,13 +61,7 @@ export async function answerSession(
     );
   }
   const token = await callers.verify(text, shelf);
-  if (token.uid !== undefined && !await isFromUser(peer, site.port, token.uid)) {
-    throw new HttpError(
-      401,
-      "EACCES",
-      'This browser runs as another user: open the link that "lux9 open" printed',
-    );
-  }
+  await checkPeerUser(token, peer, site.port);
   const { user = callers.owner, scopes } = token;
   const who = { user, isOwner: token.user === undefined && !scopes, scopes };
   const browser = browserName(request.headers.get("user-agent") ?? "");
@@ -72,7 +73,9 @@ export async function answerSession(
         return Response.json(who, { headers: cookie(site, text, COOKIE_MS) });
       }
       if (request.method === "GET") return Response.json(who);
-      const session = await startSession(token, callers.tokens, browser);
+      // Browsers send a cookie to every port of a host, and so to other users' servers on this machine.
+      const uid = site.isBehindProxy ? undefined : await peerUser(peer, site.port);
+      const session = await startSession(token, callers.tokens, browser, uid);
       setupRights.redeem(token, await callers.tokens.find(session));
       // The new cookie replaces the browser's old one, which would else stay among the devices for a week.
       const replaced = await callers.tokens.find(sessionCookieOf(request.headers, site) ?? "");
@@ -85,6 +88,13 @@ export async function answerSession(
     default:
       throw new HttpError(405, "EINVAL", "Use GET, POST or DELETE", { allow: "GET, POST, DELETE" });
   }
+}
+
+/** Throws 401 if the token belongs to one user of this machine, and the connection is not that user's. */
+export async function checkPeerUser({ kind, uid }: Token, peer: Deno.NetAddr, port: number): Promise<void> {
+  if (uid === undefined || await peerUser(peer, port) === uid) return;
+  const remedy = kind === "ticket" ? 'open the link that "lux9 open" printed' : "sign in again";
+  throw new HttpError(401, "EACCES", `This browser runs as another user: ${remedy}`);
 }
 
 /** The page sends its token as `{"token": …}`, since a proxy's password may occupy the Authorization header. */

@@ -9,6 +9,8 @@ export interface Site {
   readonly names: readonly string[];
   /** Browsers reach it by TLS: its own or a proxy's. */
   readonly isSecure: boolean;
+  /** Its connections come from a proxy, and not from browsers. */
+  readonly isBehindProxy: boolean;
   readonly port: number;
   /** The port at which a proxy shows it, if the listener names one. */
   readonly proxyPort?: number;

@@ -5,7 +5,7 @@
  */
 export { closeInheritedOnExec, closeOnExec } from "./close_on_exec.ts";
 export * from "./constants.ts";
-export { endpointOf, isAtEndpoint } from "./endpoint.ts";
+export { endpointOf, isAtEndpoint, MAPPED } from "./endpoint.ts";
 export { c, errno, failure, hasLibc, interrupted, openLibc, withLibc } from "./libc.ts";
 export { listDirectory } from "./list_directory.ts";
 export {

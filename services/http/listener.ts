@@ -127,6 +127,10 @@ export class Listener implements Site {
     return `https://${name ?? (hostname.includes(":") ? `[${hostname}]` : hostname)}:${this.port}`;
   }
 
+  get isBehindProxy(): boolean {
+    return this.wanted.tls.by === "proxy";
+  }
+
   get proxyPort(): number | undefined {
     return this.wanted.proxyPort;
   }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
+import { which } from "../interop/command.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
@@ -58,6 +59,27 @@ Deno.test("who is asking by HTTP", async (t) => {
     for (const [uid, status] of [[Deno.uid()!, 200], [Deno.uid()! + 1, 401]]) {
       await expect(status, signIn((await rig.tokens.create({ kind: "ticket", uid })).text));
     }
+  });
+
+  await t.step({
+    name: "a cookie that another user's server on localhost has received is useless to that user",
+    ignore: Deno.uid() !== 0 || !which("curl"),
+    async fn() {
+      const signedIn = await signIn((await rig.signInUrl()).split("#ticket=")[1]);
+      await expect(200, signedIn);
+      const cookie = signedIn.headers.get("set-cookie")!.split(";")[0];
+      async function answerTo(uid: number, path: string, header: string): Promise<string> {
+        const args = ["-q", "-si", "--noproxy", "*", "-H", header, `http://localhost:${rig.port}${path}`];
+        return new TextDecoder().decode((await new Deno.Command("curl", { args, uid }).output()).stdout);
+      }
+      for (const path of [`${FILES}/data/inbox/b`, SESSION]) {
+        for (const header of [`cookie: ${cookie}`, `authorization: Bearer ${cookie.split("=")[1]}`]) {
+          assert.match(await answerTo(0, path, header), /^HTTP.1.1 200/);
+          assert.match(await answerTo(2001, path, header), /^HTTP.1.1 401.*another user/s);
+        }
+        assert.match(await answerTo(2001, path, `authorization: Bearer ${rig.token}`), /^HTTP.1.1 200/);
+      }
+    },
   });
 
   await t.step("a scope holds for paths, links, listings, search, snapshots and history", async () => {
