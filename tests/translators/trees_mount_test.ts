@@ -1,6 +1,6 @@
 /** Trees through the mount, with the programs that users have. */
 import { strictEqual } from "node:assert/strict";
-import { existsSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { Rig, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { whyNot } from "./computing_node.ts";
 import { eventually } from "../support/slowness.ts";
@@ -47,11 +47,9 @@ Deno.test({ name: replaced, ignore: reason !== undefined }, async () => {
     );
     strictEqual(
       await run(`cd "$2/out/d"; printf 'from: in/a\\npipe: head:3\\n' >"$1/new"; mv "$1/new" "$1/out.fn"
-        cat atwo || echo gone`),
-      "gone",
+        cat "$2/out"; cat atwo || echo gone`).then(words),
+      "1 2 3 gone",
     );
-    await eventually(() => statSync(`${directory}/${read}/out`).isFile(), "the folder becomes a file");
-    strictEqual(await run('cat "$2/out"').then(words), "1 2 3");
     strictEqual(
       await run(`tar -cf a.tar in; echo new >in/a; tar -cf b.tar in; cd "$3/a.tar/in"; head -1 a
         mv "$1/b.tar" "$1/a.tar"; cat a "$3/a.tar/in/a"; rm "$1/a.tar"; cat a || echo gone`).then(words),

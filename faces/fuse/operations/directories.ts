@@ -178,7 +178,10 @@ export function directoryOperations(
       const opener = request.header.pid;
       // After ESTALE the kernel repeats an open, but not a read, and a shell's glob hides that error. So another node's
       // directory is listed now. O_NONBLOCK marks opendir(3), as opposed to an open for fsync(2) or openat(2).
-      const listsNow = request.take(abi.open_in).flags & O.NONBLOCK && fs.isDistant(dir.place?.dir);
+      const isForListing = (request.take(abi.open_in).flags & O.NONBLOCK) !== 0;
+      const listsNow = isForListing && fs.isDistant(dir.place?.dir);
+      // A new recipe may make a file under this name. ESTALE then makes the kernel look the name up again.
+      if (!isForListing && fs.isNode && looksComputed(dir.attr)) await fs.getattr(dir, undefined, request);
       const entries = listsNow ? await listFirst(dir, request, opener) : undefined;
       const early = entries && { entries, untilMs: performance.now() + EARLY_MS, changes: fs.cache.changes };
       const open_flags = await cacheFlags(dir, request);
