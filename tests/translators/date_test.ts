@@ -67,6 +67,14 @@ interopTest("a translator that asks for the date gets it", whyNot(), async (t) =
     assert.ok(await isCached("fixed"));
   });
 
+  await t.step("commands print the notes of a result that is not cached", async () => {
+    const path = "/x/eval/data/input";
+    for (const words of [["cat", path], ["get", path, `${home}/copy`], ["cp", path, "/data/copy"]]) {
+      await tree.writeFile("/data/input", `console.error("noted for ${words[0]}"); Date.now()`);
+      assert.equal((await lux9(...words)).stderr, `eval: noted for ${words[0]}\n`);
+    }
+  });
+
   await t.step("one build sees one time, also in long outputs and in their index", async () => {
     await tree.mkdir("/data/site");
     await tree.mkdir("/data/site/posts");

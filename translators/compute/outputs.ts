@@ -13,6 +13,7 @@ import { parsePipeline, type Stage } from "../pipeline/mod.ts";
 import { parseRecipe } from "../recipe/mod.ts";
 import type { Compute } from "./compute.ts";
 import { Attempts } from "./runs/attempts.ts";
+import type { Evaluation } from "./evaluation.ts";
 import { Dependents } from "./dependents.ts";
 import { type Input, textInput } from "./inputs/input.ts";
 import { HashJobs } from "./inputs/hash_jobs.ts";
@@ -86,6 +87,8 @@ export class Outputs {
   readonly known: HashCache;
   readonly dependents = new Dependents();
   readonly unseenNotes = new UnseenNotes();
+  /** Each client's last opened output. Only that has the notes of a result that is not cached. */
+  readonly lastOpened = new WeakMap<RequestContext["user"], Evaluation>();
   readonly copies = new PublishedCopies();
   readonly jobs = new HashJobs();
   /** Waits for up to 100 ms at once and half a second in a row, and a tenth of the time in the long run. */
