@@ -12,7 +12,8 @@ export class Mutes {
   readonly #path: string;
   readonly #changes = new Serial();
 
-  constructor(home: string) {
+  /** `members` gives the names of the mesh's nodes. */
+  constructor(home: string, readonly members: () => readonly string[]) {
     this.#path = join(home, "advice.muted");
   }
 
@@ -29,7 +30,8 @@ export class Mutes {
     }
     return this.#changes.run(async () => {
       const muted = await this.read();
-      (verb === "mute" ? mute : unmute)(muted, id);
+      if (verb === "mute") mute(muted, id, this.members());
+      else unmute(muted, id);
       if (muted.size > MUTED_MAX) {
         throw new NineError("ENOSPC", `${MUTED_MAX} findings are muted: mute a whole check instead`);
       }
@@ -38,10 +40,18 @@ export class Mutes {
   }
 }
 
-function mute(muted: Set<string>, id: string): void {
+function mute(muted: Set<string>, id: string, members: readonly string[]): void {
   const names = [...CHECKS.map(({ name }) => name), ...LINE_CHECKS];
   if (!names.includes(id.split(":")[0])) {
     throw new NineError("EINVAL", `${JSON.stringify(id)} is from none of the checks ${names.join(", ")}`);
+  }
+  // Users type this id before there is a finding to copy it from.
+  const node = /^node-unseen:(.*)$/s.exec(id)?.[1];
+  if (node !== undefined && !members.includes(node)) {
+    const known = members.length > 0
+      ? `members include ${members.slice(0, 10).join(", ")}`
+      : "this node is in none";
+    throw new NineError("ENOENT", `${JSON.stringify(node)} is no member of the mesh; ${known}`);
   }
   muted.add(id);
 }

@@ -62,7 +62,7 @@ export class NodeOverview {
   #metrics: Promise<string> | undefined;
 
   constructor(readonly host: Host) {
-    this.mutes = new Mutes(host.home);
+    this.mutes = new Mutes(host.home, () => host.mesh()?.kept.members.map(({ name }) => name) ?? []);
   }
 
   async read(): Promise<Judgement> {

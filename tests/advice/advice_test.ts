@@ -62,6 +62,7 @@ Deno.test("findings about a volume are counted, muted and cured", async () => {
 
   await node.write("/advice", "mute only-copy\n");
   await assert.rejects(node.write("/advice", "mute nonsense\n"));
+  await assert.rejects(node.write("/advice", "mute node-unseen:nobody\n"));
   assert.equal(await Deno.readTextFile(`${home}/advice.muted`), "only-copy\n");
   assert.deepEqual((await readAdvice(client)).muted, [only]);
   const [summary, command, ...rest] = (await on("advise", "--level", "brief")).trimEnd().split("\n");

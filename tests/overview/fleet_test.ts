@@ -126,6 +126,7 @@ Deno.test("the verdicts of a mesh", async (t) => {
       /^(?=.*! pi [^\n]*This deployed host is away)(?=.* {2}laptop +away)/s,
     );
     await mailHas(/^Problem: pi: This deployed host is away/m);
+    await assert.rejects(on(admin, "advise", "--mute", "node-unseen:py"), /"py" is no member.* pi\b/);
     await on(admin, "advise", "--mute", "node-unseen:pi");
     assert.equal((await check(admin)).code, 0);
   });
