@@ -32,7 +32,8 @@ export function definePurge(command: Command): void {
     .details(`
 Deletes the old versions of every file that is or was at or below the path, and erases their bytes from this node's
 disk. It works on a full disk. It leaves current files, snapshots and other replicas alone, and says which of them
-still have something. The volume's vaults delete those versions from their restore points too.
+still have something. The volume's vaults delete those versions from their restore points too. It exits with 1
+if a snapshot still has a path that you have removed.
 
 Examples:
   lux9 rm /data/old.iso && lux9 volume purge /data/old.iso --yes
@@ -106,7 +107,10 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
     }`;
     unreached.unshift(`files that were removed or replaced under a former path: run ${command}`);
   }
-  if (json) return printJson({ path, volume: volume.name, ...report, unreached });
+  if (json) {
+    printJson({ path, volume: volume.name, ...report, unreached });
+    return checkErased(report);
+  }
   print(`Purged ${what}: ${bytesText(report.bytes)} erased`);
   if (evicted > 0) {
     print(
@@ -129,11 +133,16 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   }
   print("Purge cannot reach:");
   for (const line of unreached) print(`  ${visible(line)}`);
-  if (report.snapshots.length > 0) {
-    warn(
-      "The contents are NOT erased yet. Everyone who gets this volume, including later guests, can read them in the snapshots above",
-    );
-  }
+  checkErased(report);
+}
+
+/** Fails if snapshots still have a removed path. A path with current files is not meant to vanish, so that only warns. */
+function checkErased({ snapshots, currentFiles }: PurgeReport): void {
+  if (snapshots.length === 0) return;
+  const message =
+    "The contents are NOT erased yet. Everyone who gets this volume, including later guests, can read them in the snapshots above";
+  if (currentFiles === 0) throw new Exit("failed", message);
+  warn(message);
 }
 
 /** The paths in the volume that this one was renamed from. History shows their versions, but a purge goes by one path. */

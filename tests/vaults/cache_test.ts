@@ -98,7 +98,7 @@ Deno.test("a volume that is larger than its bound", async (t) => {
     assert.match((await lux9("status", "--short", "--home", other.home)).out, /not backed up/);
     await other.on("snapshot", "create", "data", "tuesday");
     await client.remove("/data/photo");
-    await on("volume", "purge", "/data/photo", "--yes");
+    await assert.rejects(on("volume", "purge", "/data/photo", "--yes"), /NOT erased/);
     await on("vault", "sync");
     await expect(other, "/snap/data/tuesday/photo", large);
   });

@@ -315,6 +315,13 @@ Deno.test("commands in a synced folder", async (t) => {
     await sh("grep -rl zebrasecret ../home", 1);
   });
 
+  await t.step("a purge fails while a snapshot has the removed file", async () => {
+    await sh("echo key | lux9 put - /data/key; lux9 snapshot create data keyed; lux9 rm /data/key");
+    assert.match(await sh("lux9 volume purge /data/key --yes", 1), /snapshot rm data keyed.*NOT erased/s);
+    await sh("lux9 volume purge /data/key --yes --json", 1);
+    await sh("lux9 snapshot rm data keyed; lux9 volume purge /data/key --yes");
+  });
+
   await t.step("an unknown time gets examples", async () => {
     assert.match(await sh("lux9 restore a 'last week'", 1), /no snapshot.*"3 days ago"/);
   });
