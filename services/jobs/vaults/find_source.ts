@@ -17,7 +17,7 @@ import { localHomeOf } from "../../space/copy_space.ts";
 import { vaultsOf } from "./client.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { backupNameOf } from "../folders/default_place.ts";
-import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
+import { readMounts, realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { escapeGlob } from "../../../lib/text/glob.ts";
@@ -164,12 +164,15 @@ function volumeSource(
   const folders = known.folders.filter(({ path }) =>
     ignoreErrnoSync(["EINVAL"], () => inVolume(known.volumes, path).volume.name) === volume
   );
-  if (isDirectory && !folders.some(({ folder }) => isWithin(realFolder(volume), realFolder(folder)))) {
-    ui.warn(
+  // The web UI has no working directory.
+  if (isDirectory && !ui.hasForms && isOtherFolder(realFolder(volume), folders, known)) {
+    throw new Exit(
+      "usage",
       visible(
-        `This backs up the volume ${volume}, and not the folder ${
+        `${volume} names both a volume and the folder ${
           resolve(volume)
-        }. For the folder, write ./${volume}`,
+        }. For the folder, write ./${volume}. ` +
+          "For the volume, run the command in another directory",
       ),
     );
   }
@@ -187,6 +190,14 @@ function volumeSource(
   }
   if (own) checkVaultsStayOut(own, volume, vault, known);
   return { volume, top: own?.folder, entry: own && changedEntry(own, options) };
+}
+
+/** False for a folder that may have a volume's own files: one of its `folders`, the data directory, or a place in a mount. */
+function isOtherFolder(real: string, folders: readonly FolderEntry[], { home }: Known): boolean {
+  if (folders.some(({ folder }) => isWithin(real, realFolder(folder)))) return false;
+  if (home !== undefined && isWithin(realFolder(home), real)) return false;
+  const type = readMounts().findLast(({ path }) => isWithin(real, path))?.type;
+  return type !== "fuse.lux9" && type !== "9p" && type !== "fuse";
 }
 
 /** A vault may lie in its own folder if an ignore rule keeps it out. Without that rule, it would store itself until the disk is full. */

@@ -38,9 +38,10 @@ Deno.test("a volume is not taken for the folder of the same name", () =>
     const home = ["--home", `${top}/home`];
     shellIn(top)("mkdir data; echo work >data/results");
     assert.match(await ok("vault", "add", `${top}/data`, `${top}/usb`, "--dry-run", ...home), /1 file, 5 B/);
-    const { stderr } = spawnSync(LAUNCHER, ["vault", "add", "data", "./usb", ...home], {
+    const { status, stderr } = spawnSync(LAUNCHER, ["vault", "add", "data", "./usb", ...home], {
       cwd: top,
       encoding: "utf8",
     });
-    assert.match(stderr, /not the folder .* write \.\/data/);
+    assert.match(stderr, /both a volume and the folder .* write \.\/data/);
+    assert.deepEqual([status, existsSync(`${top}/usb`)], [2, false]);
   }));
