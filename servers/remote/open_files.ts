@@ -33,6 +33,7 @@ import type { Link, LinkConnection } from "./link.ts";
 import { nowhere, type Requester, SAME } from "./requester.ts";
 import type { LockedFiles } from "./locked_files.ts";
 import { discardDraft, keepLateRead, readAfterLate } from "../../9p/outcomes/mod.ts";
+import { openAsBefore } from "./open_as_before.ts";
 import { append } from "./refused_appends.ts";
 
 /** How often a node is asked again for a file of another node that is away. */
@@ -344,7 +345,7 @@ export class OpenFiles {
       if (mayBeFresh && !await readsEnd(from)) reopening({ ...handle, qid });
       const file = await from.clone();
       try {
-        await file.open(flags);
+        await openAsBefore(file, flags);
         const before = this.locked && locks.length > 0 ? await file.getattr() : undefined;
         const wasKept = await this.locks.retake(handle, file);
         await this.#checkContents(handle, file);

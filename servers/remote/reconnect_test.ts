@@ -58,6 +58,25 @@ Deno.test("remote makes no file for two where the connection dies under a create
   assert.equal(both.done.create, 3);
 });
 
+Deno.test("remote goes on writing to a file that was created read-only, as git's objects are", async () => {
+  await using both = await chain();
+  const { here, there, done } = both;
+  await using file = await here.create("/object", 0o444, O.WRONLY);
+  await file.write(0, new TextEncoder().encode("a"));
+  both.goAway();
+  // The tree in memory checks no modes, as a disk does.
+  both.dies = (act) => {
+    if (act === "open" && done.setattr !== 1) throw new NineError("EACCES", "It is read-only");
+  };
+  both.comeBack();
+  await file.write(1, new TextEncoder().encode("b"));
+  both.dies = () => undefined;
+  assert.deepEqual([await text(there, "/object"), (await there.stat("/object")).mode], [
+    "ab",
+    S.IFREG | 0o444,
+  ]);
+});
+
 Deno.test("remote takes locks anew, and an owner who has lost one of them loses all", async () => {
   await using both = await chain();
   const { here } = both;
