@@ -16,7 +16,7 @@ export const rolledBack: Check = {
       subject: day,
       isHarmless: true,
       summary:
-        "This node was rolled back or restored, so revoked tokens may be valid again, and rights that lux9 mesh deny withdrew may be back",
+        "This node was rolled back or restored, so revoked tokens and share links may be valid again, and rights that lux9 mesh deny or a policy withdrew may be back",
       evidence: [
         `Noticed on ${day}. Shared volumes and the membership catch up by themselves`,
         "Tokens, public links, local policies and the rights in lux9.yaml are as old as the snapshot or backup",
@@ -24,7 +24,7 @@ export const rolledBack: Check = {
       remedy: {
         argv: ["lux9", "token", "ls"],
         effect:
-          "Lists the valid tokens. Revoke the unwanted ones again, check lux9 mesh allowed, and then mute this finding.",
+          "Lists the valid tokens. Revoke the unwanted ones again. Check lux9 share-link ls, lux9 mesh allowed and the files in /policies too, and then mute this finding.",
       },
     }];
   },
