@@ -9,8 +9,7 @@ import { type DocId, type NodeId, parseNodeId } from "./id.ts";
  * Replicas therefore need not agree on when a document is full, and two that create `DIR.3` concurrently
  * create the same document.
  *
- * Automerge applies a change in time proportional to the document's keys: 0.2 ms at 2,048, and 1 ms at 8,192
- * (`deno task bench-tree`).
+ * Automerge applies a change in time proportional to the document's keys: 0.2 ms at 2,048, and 1 ms at 8,192.
  */
 export const KEYS_MAX = 2048;
 /** 16^6 shards hold more names than a volume does. */

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { Case } from "./cases.ts";
+import { BLOCK, type Case } from "./cases.ts";
 import { load9p, type TreeAddress } from "./load9p.ts";
 
 /** Bytes of the file that is read; it stays in the page cache. */
@@ -8,20 +8,17 @@ const BIG_BYTES = 32 << 20;
 const OUT_BYTES = 64 << 20;
 const SMALL_FILES = 10_000;
 const SMALL_BYTES_MAX = 2048;
-/** More than a volume keeps in memory: after them, each listing of the small files reads the index, as after a start. */
-const LATER_FILES = 33_000;
 
 const BIG = "big";
 const OUT = "out";
 const SMALL = "small";
-const LATER = "later";
 const NEW = "new";
 const LIST = "small.list";
 
 /** Makes the files that every subject serves. */
 export async function makeHostFiles(folder: string): Promise<void> {
   await Deno.mkdir(join(folder, SMALL), { recursive: true });
-  for (const subject of ["diod", "lux9", "engine-host"]) {
+  for (const subject of ["diod", "Lux9"]) {
     await Deno.mkdir(join(folder, `${NEW}-${subject}`), { recursive: true });
   }
   const chunk = new Uint8Array(1 << 20).map((_, i) => i * 31);
@@ -36,29 +33,18 @@ export async function makeHostFiles(folder: string): Promise<void> {
   await Deno.writeTextFile(join(folder, LIST), names.join("\n") + "\n");
 }
 
-/** The same for the tree in memory, as far as the cases need it. */
-export async function makeMemFiles(program: string, place: TreeAddress): Promise<void> {
-  await load9p(program, place, ["-o", "put", "-f", BIG, "-s", `${BIG_BYTES}`]);
-}
-
 /** The same for a volume. */
 export async function makeVolumeFiles(
   program: string,
   place: TreeAddress,
-  cases: readonly Case[],
 ): Promise<void> {
   await load9p(program, place, ["-o", "put", "-f", OUT, "-s", `${OUT_BYTES}`]);
-  await load9p(program, place, ["-o", "mkdir", "-f", `${NEW}-lux9`]);
-  if (!cases.some(({ tree, op }) => tree === "volume" && (op === "ls" || op === "lsl"))) return;
-  for (const [folder, files] of [[SMALL, SMALL_FILES], [LATER, LATER_FILES]] as const) {
-    await load9p(program, place, ["-o", "mkdir", "-f", folder]);
-    await load9p(program, place, ["-o", "fill", "-d", "16", "-f", folder, "-s", "1", "-n", `${files}`]);
-  }
+  await load9p(program, place, ["-o", "mkdir", "-f", `${NEW}-Lux9`]);
 }
 
 /** load9p's arguments for a case. */
 export function loadOf(
-  { op, depth, size }: Case,
+  { op, depth }: Case,
   folder: string,
   seconds: number,
   subject: string,
@@ -68,10 +54,10 @@ export function loadOf(
     case "stat":
       return [...args, "-f", BIG, "-t", `${seconds}`];
     case "read":
-      return [...args, "-f", BIG, "-s", `${size}`, "-t", `${seconds}`];
+      return [...args, "-f", BIG, "-s", `${BLOCK}`, "-t", `${seconds}`];
     case "write":
     case "fwrite":
-      return [...args, "-f", OUT, "-s", `${size}`, "-t", `${seconds}`];
+      return [...args, "-f", OUT, "-s", `${BLOCK}`, "-t", `${seconds}`];
     case "cat":
       return [...args, "-F", join(folder, LIST), "-n", `${SMALL_FILES}`];
     case "fill":
@@ -79,28 +65,7 @@ export function loadOf(
       return [...args, "-f", `${NEW}-${subject}`, "-s", `${SMALL_BYTES_MAX / 2}`, "-n", `${SMALL_FILES}`];
     case "cold-ls":
       return ["-o", "ls", "-f", `${NEW}-${subject}`, "-n", "1"];
-    case "cold-lsl":
-      return ["-o", "lsl", "-f", `${NEW}-${subject}`, "-n", "1"];
-    case "lsl":
-      return ["-o", "lsl", "-f", SMALL, "-n", "1"];
     case "ls":
       return [...args, "-f", SMALL, "-t", `${seconds}`];
   }
-}
-
-/** Loads that are not measured: they prepare a case, and undo its effects on the next ones. */
-export function loadsAround(
-  tested: Case,
-  folder: string,
-  subject: string,
-): { before?: string[]; after?: string[] } {
-  if (tested.op === "cold-lsl") {
-    const [before, after] = (["fill", "empty"] as const).map((op) =>
-      loadOf({ ...tested, op, depth: 16 }, folder, 0, subject)
-    );
-    return { before, after };
-  }
-  // The walks have brought the small files into the volume's memory. Walks to the later ones push them out again.
-  if (tested.op === "lsl" && subject === "lux9") return { after: ["-o", "lsl", "-f", LATER, "-n", "1"] };
-  return {};
 }

@@ -1,6 +1,5 @@
 /** The servers that are compared, each a process of its own on a loopback port. */
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import type { TreeAddress } from "./load9p.ts";
 import { RawClient } from "./raw.ts";
 import { freePort } from "../../tools/test/free_port.ts";
@@ -22,30 +21,24 @@ export interface Subject {
 /** Debian's package puts it where ordinary users have no PATH to. */
 const DIOD = "/usr/sbin/diod";
 
-/** Undefined where it is not installed. */
-export async function startDiod(folder: string): Promise<Subject | undefined> {
-  if (!await Deno.stat(DIOD).catch(() => undefined)) return undefined;
+export async function startDiod(folder: string): Promise<Subject> {
   const port = freePort();
   const args = ["-f", "-n", "-l", `127.0.0.1:${port}`, "-e", folder, "-c", "/dev/null", "-L", "stderr"];
-  // Memory has nothing to compare with but the same operation on cached files.
   return await start("diod", DIOD, args, port, () => folder);
-}
-
-/** The floor for one request at a time: what Deno and the loopback cost without a file server. */
-export function startEcho(): Promise<Subject> {
-  const port = freePort();
-  const script = fileURLToPath(new URL("echo.ts", import.meta.url));
-  return start("echo", Deno.execPath(), ["run", "-A", "--cached-only", script, `${port}`], port, () => "/");
 }
 
 const PLACES = { host: "/bench", mem: "/mem", volume: "/vol" };
 
 /** The whole node, as `lux9 up` starts it; with a volume where one is to be measured. */
-export async function startLux9(folder: string, home: string, hasVolume = false): Promise<Subject> {
+export async function startLux9(
+  folder: string,
+  home: string,
+  { hasVolume = false, launcher = LAUNCHER } = {},
+): Promise<Subject> {
   const mounts = [`at: /bench, host: ${JSON.stringify(folder)}`, "at: /mem, mem: {}"];
   if (hasVolume) mounts.push("at: /vol, volume: bench");
   const lines = mounts.map((mount) => `  - { ${mount} }\n`);
-  return await startNode(home, `mounts:\n${lines.join("")}`, (tree) => PLACES[tree]);
+  return await startNode(home, `mounts:\n${lines.join("")}`, (tree) => PLACES[tree], launcher);
 }
 
 /** A node with that `lux9.yaml`; it has started when the tree that `anameOf` names for "host" can be attached to. */
@@ -53,20 +46,13 @@ export async function startNode(
   home: string,
   config: string,
   anameOf: (tree: keyof typeof PLACES) => string,
+  launcher = LAUNCHER,
 ): Promise<Subject> {
   const port = freePort();
   await Deno.mkdir(home, { recursive: true, mode: 0o700 });
   await Deno.writeTextFile(join(home, "lux9.yaml"), config);
   const args = ["up", "--home", home, "--listen", `tcp!127.0.0.1!${port},users=trust`];
-  return await start("lux9", LAUNCHER, args, port, anameOf);
-}
-
-/** The engine with one server behind it: against `lux9`, it says what namespace and guard cost. */
-export function startEngine(folder: string, tree: "host" | "mem"): Promise<Subject> {
-  const port = freePort();
-  const script = fileURLToPath(new URL("engine.ts", import.meta.url));
-  const args = ["run", "-A", "--cached-only", script, `${port}`, tree, folder];
-  return start(`engine-${tree}`, Deno.execPath(), args, port, () => "/");
+  return await start("Lux9", launcher, args, port, anameOf);
 }
 
 async function start(

@@ -1,4 +1,5 @@
-/** What a mesh costs each of its nodes as it grows. All nodes are real, and have a copy of one volume. */
+/** What a mesh costs each of its nodes as it grows. All nodes are real, and have a copy of one volume. It exits with 1 if a limit is exceeded, and needs root. */
+import { parseArgs } from "node:util";
 import { Files } from "../../mesh/files.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
 import { bundledLauncher } from "../bundled_launcher.ts";
@@ -74,11 +75,13 @@ const ROWS: readonly Row[] = [
   },
 ];
 
+const { values: options } = parseArgs({
+  options: { nodes: { type: "string", default: "5,20,50" }, bulk: { type: "string", default: "16" } },
+});
+await measureSizes(options.nodes.split(",").map(Number), Number(options.bulk));
+
 /** Makes a mesh of each size. The bulk is copied in the last. */
-export async function costOfSizes(
-  sizes: readonly number[],
-  bulkMebibytes: number,
-): Promise<{ table: string; isMet: boolean }> {
+async function measureSizes(sizes: readonly number[], bulkMebibytes: number): Promise<void> {
   Deno.env.set("LUX9_REST_MS", `${WORKER_REST_MS}`);
   const costs: Cost[] = [];
   for (const size of sizes) {
@@ -96,47 +99,8 @@ export async function costOfSizes(
     verdicts[i] === undefined ? "" : verdicts[i] ? "yes" : "**no**",
   ]);
   const head = ["median (greatest)", ...sizes.map((size) => `${size} nodes`), "target", "met"];
-  return { table: table(head, rows), isMet: !verdicts.includes(false) };
-}
-
-/** What it costs that an admin watches the verdicts of all nodes, next to the same mesh before anybody has asked. */
-export async function costOfVerdicts(size: number): Promise<string> {
-  Deno.env.set("LUX9_REST_MS", `${WORKER_REST_MS}`);
-  await using lab = await Lab.meshed(["node0", "node1"], { launcher: await bundledLauncher() });
-  await grow(lab, size);
-  const { nodes, network } = lab;
-  const received = () => Promise.all(nodes.map(({ host }) => network.receivedBytes(host)));
-  async function phase(what: string, act: () => Promise<unknown>): Promise<string[]> {
-    const before = await received();
-    await Promise.all([act(), pause(REST_MS)]);
-    const kilobytes = (await received()).map((bytes, i) => (bytes - before[i]) / 1000);
-    const cells = [kilobytes, nodes.map(megabytesOf)].flatMap((
-      [admin, ...others],
-    ) => [admin, median(others)]);
-    const row = [what, ...cells.map((value) => value.toFixed(0))];
-    console.error(row.join(" | "));
-    return row;
-  }
-  async function ask(): Promise<void> {
-    const verdicts = JSON.parse(await nodes[0].run("cat", "/fleet.json")).nodes;
-    console.error(
-      `${verdicts.filter((one: { ageMs?: number }) => one.ageMs !== undefined).length} have answered in time`,
-    );
-  }
-  const rest = () => Promise.resolve();
-  await pause(REST_MS);
-  return table([
-    `${REST_MS / 1000} s`,
-    "admin, kB received",
-    "member, kB received",
-    "admin, MB",
-    "member, MB",
-  ], [
-    await phase("at rest", rest),
-    await phase("with the first round of verdicts", ask),
-    await phase("with another round", ask),
-    await phase("at rest again", rest),
-  ]);
+  console.log(table(head, rows));
+  if (verdicts.includes(false)) Deno.exitCode = 1;
 }
 
 /** Each arrival costs all running nodes some time, and they share one machine. So they are set up alone. */

@@ -4,19 +4,6 @@ import { dirname } from "node:path";
 /** Two hosts, and what is to keep files on them the same. */
 export const HOSTS = ["alpha", "beta"] as const;
 
-/** What is compared. All subjects run at the same time on the same two hosts, and take turns. */
-export interface Subject extends AsyncDisposable {
-  readonly name: string;
-  /** Writes something small on the first host. Resolves when the second one shows it. */
-  change(): Promise<void>;
-  /** Takes over the files of a folder on the first host. False where the subject is not for that. */
-  offer(files: FileSet): Promise<boolean>;
-  /** Makes the first copy of these files on the second host. Resolves when all of it is there. */
-  copy(files: FileSet): Promise<void>;
-  /** Removes that copy again. */
-  drop(files: FileSet): Promise<void>;
-}
-
 /** A program that syncs a plain folder of the first host with one of the second. */
 export interface FolderSubject {
   readonly name: string;
@@ -29,20 +16,11 @@ export interface FolderSubject {
   rescan(name: string, folder: string): Promise<void>;
 }
 
-/** Files in a folder of the machine. */
-export interface FileSet {
-  /** Also a volume's name. */
-  readonly name: string;
-  readonly folder: string;
-  readonly count: number;
-  readonly bytes: number;
-}
-
 const FILES_A_FOLDER = 100;
 const PIECE_BYTES = 65_536;
 
 /** Writes random files of that length each, 100 in a folder. */
-export async function makeFiles(name: string, at: string, count: number, bytes: number): Promise<FileSet> {
+export async function makeFiles(name: string, at: string, count: number, bytes: number): Promise<void> {
   const folder = `${at}/${name}`;
   const piece = new Uint8Array(PIECE_BYTES);
   for (let i = 0; i < count; i++) {
@@ -53,7 +31,6 @@ export async function makeFiles(name: string, at: string, count: number, bytes: 
       left -= file.writeSync(crypto.getRandomValues(piece.subarray(0, Math.min(left, PIECE_BYTES))));
     }
   }
-  return { name, folder, count, bytes: count * bytes };
 }
 
 export function pathOfFile(folder: string, number: number): string {
@@ -77,14 +54,13 @@ export function pause(ms: number): Promise<void> {
   return new Promise((done) => setTimeout(done, ms));
 }
 
-/** Asks again and again. An error where it does not hold within ${minutesMax} minutes. */
+/** Asks again and again. An error where it does not hold within five minutes. */
 export async function waitUntil(
   what: string,
   holds: () => Promise<boolean> | boolean,
   everyMs: number,
-  minutesMax = 5,
 ): Promise<void> {
-  const endMs = performance.now() + minutesMax * 60_000;
+  const endMs = performance.now() + 5 * 60_000;
   while (!await holds()) {
     if (performance.now() > endMs) throw new Error(`Not within five minutes: ${what}`);
     await pause(everyMs);

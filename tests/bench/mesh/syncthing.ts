@@ -1,9 +1,6 @@
 import { which } from "../../interop/command.ts";
 import type { Network } from "../../mesh/network.ts";
-import { type FileSet, type FolderSubject, HOSTS, type Subject, waitUntil } from "./subject.ts";
-
-/** Where changes are made. */
-const CHANGES = "changes";
+import { type FolderSubject, HOSTS, waitUntil } from "./subject.ts";
 
 /** The options that syncthing's page "Configuration Tuning" names, set for speed. A delay of 1 s is the shortest in 1.19. */
 const TUNED_FOLDER = {
@@ -15,6 +12,7 @@ const TUNED_FOLDER = {
   copiers: 8,
   hashers: navigator.hardwareConcurrency,
   maxConcurrentWrites: 16,
+  disableFsync: true,
   pullerMaxPendingKiB: 128 * 1024,
 };
 
@@ -25,23 +23,20 @@ interface Side {
 }
 
 /** Debian's syncthing on both hosts. Each knows only the other one's address, and has no way out. */
-export class Syncthing implements Subject, FolderSubject {
-  readonly name = "syncthing";
-  #changes = 0;
+export class Syncthing implements FolderSubject, AsyncDisposable {
+  readonly name = "Syncthing";
 
   private constructor(
     readonly sides: readonly Side[],
     readonly children: readonly Deno.ChildProcess[],
-    readonly syncs: boolean,
   ) {}
 
-  /** Without `syncs`, its files are not durable when they appear. */
-  static async start(network: Network, syncs: boolean): Promise<Syncthing | string> {
+  static async start(network: Network): Promise<Syncthing> {
     const program = which("syncthing");
-    if (program === undefined) return "syncthing is not installed: apt-get install syncthing";
+    if (program === undefined) throw new Error("syncthing is not installed: apt-get install syncthing");
     const sides = await Promise.all(HOSTS.map(async (host): Promise<Side> => {
       const home = `${network.folder}/syncthing-${host}`;
-      await Deno.mkdir(`${home}/${CHANGES}`, { recursive: true });
+      await Deno.mkdir(home, { recursive: true });
       const args = ["generate", `--home=${home}`, "--no-default-folder"];
       const { stdout, stderr } = await new Deno.Command(program, { args, env: { HOME: home } }).output();
       const said = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
@@ -58,7 +53,7 @@ export class Syncthing implements Subject, FolderSubject {
       const env = { HOME: home, STMONITORED: "yes" };
       children.push(new Deno.Command(command, { args, env, stdout: "null", stderr: "null" }).spawn());
     }
-    const subject = new Syncthing(sides, children, syncs);
+    const subject = new Syncthing(sides, children);
     for (const side of sides) {
       await waitUntil("syncthing is connected", async () => {
         const { connections } = await ask(side, "GET", "system/connections").catch(() => ({}));
@@ -68,18 +63,6 @@ export class Syncthing implements Subject, FolderSubject {
     return subject;
   }
 
-  async change(): Promise<void> {
-    const name = `change-${++this.#changes}`;
-    const text = `contents ${this.#changes}`;
-    const [from, to] = this.sides.map(({ home }) => `${home}/${CHANGES}/${name}`);
-    await Deno.writeTextFile(from, text);
-    await waitUntil(
-      "the change is visible",
-      async () => await Deno.readTextFile(to).catch(() => "") === text,
-      1,
-    );
-  }
-
   get pids(): number[] {
     return this.children.map(({ pid }) => pid);
   }
@@ -87,7 +70,7 @@ export class Syncthing implements Subject, FolderSubject {
   async share(name: string, folder: string, count: number): Promise<void> {
     await ask(this.sides[0], "POST", "config/folders", this.#folder(name, folder));
     await waitUntil("syncthing has read the files", async () => {
-      const { state, localFiles = 0 } = await this.#state(0, name);
+      const { state, localFiles = 0 } = await this.#state(name);
       return state === "idle" && localFiles >= count;
     }, 100);
   }
@@ -96,39 +79,8 @@ export class Syncthing implements Subject, FolderSubject {
     await ask(this.sides[1], "POST", "config/folders", this.#folder(name, folder));
   }
 
-  /** Resolves when the second host has at least `count` files, and needs nothing more. */
-  async untilCopied(name: string, count: number): Promise<void> {
-    await waitUntil(
-      "syncthing has the copy",
-      async () => {
-        const { state, localFiles = 0, needBytes } = await this.#state(1, name);
-        return state === "idle" && localFiles >= count && needBytes === 0;
-      },
-      500,
-      30,
-    );
-  }
-
   async rescan(name: string): Promise<void> {
     await ask(this.sides[0], "POST", `db/scan?folder=${name}`);
-  }
-
-  async offer({ name, folder, count }: FileSet): Promise<boolean> {
-    await this.share(name, folder, count);
-    return true;
-  }
-
-  async copy({ name, bytes }: FileSet): Promise<void> {
-    await this.subscribe(name, this.#copyOf(name));
-    await waitUntil("syncthing has the copy", async () => {
-      const { localBytes, needBytes } = await this.#state(1, name);
-      return localBytes >= bytes && needBytes === 0;
-    }, 10);
-  }
-
-  async drop({ name }: FileSet): Promise<void> {
-    await ask(this.sides[1], "DELETE", `config/folders/${name}`);
-    await Deno.remove(this.#copyOf(name), { recursive: true });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -136,21 +88,14 @@ export class Syncthing implements Subject, FolderSubject {
     await Promise.all(this.children.map(({ status }) => status));
   }
 
-  #copyOf(name: string): string {
-    return `${this.sides[1].home}/${name}`;
-  }
-
   /** Until the folder is there it has no state. */
-  async #state(
-    side: number,
-    name: string,
-  ): Promise<{ state?: string; localFiles?: number; localBytes: number; needBytes: number }> {
-    return await ask(this.sides[side], "GET", `db/status?folder=${name}`).catch(() => ({ localBytes: -1 }));
+  async #state(name: string): Promise<{ state?: string; localFiles?: number }> {
+    return await ask(this.sides[0], "GET", `db/status?folder=${name}`).catch(() => ({}));
   }
 
   #folder(id: string, path: string) {
     const devices = this.sides.map(({ id }) => ({ deviceID: id }));
-    return { id, path, devices, ...TUNED_FOLDER, disableFsync: !this.syncs };
+    return { id, path, devices, ...TUNED_FOLDER };
   }
 }
 
@@ -170,11 +115,7 @@ async function ask({ home }: Side, method: string, what: string, body?: unknown)
 }
 
 function configOf(sides: readonly Side[], own: number): string {
-  const devices = sides.map(({ id }) => `<device id="${id}"></device>`).join("");
   return `<configuration version="36">
-  <folder id="${CHANGES}" path="${
-    sides[own].home
-  }/${CHANGES}" type="sendreceive" rescanIntervalS="3600" fsWatcherEnabled="true" fsWatcherDelayS="1">${devices}</folder>
   ${
     sides.map(({ id, address }) =>
       `<device id="${id}" compression="never"><address>${address}</address></device>`

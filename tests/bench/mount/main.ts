@@ -1,150 +1,113 @@
-/** `lux9 mount` next to the disk, sshfs and 9pfuse: the same commands on each, in turn. Prints medians in seconds. */
+/** `lux9 mount` of a volume, right after its start and again after 8,000 files, next to sshfs and bindfs. */
 import { parseArgs } from "node:util";
+import { mustRun } from "../../interop/command.ts";
 import { writeSourceTar } from "../../interop/flows/source.ts";
-import { Rig, sh } from "../../interop/fuse/rig.ts";
-import { mountFuse, ninepfuseMissing } from "../../interop/ninepfuse.ts";
-import { type Cost, measureCost } from "../cost.ts";
-import { untilIdle } from "../idle.ts";
-import { benchFresh } from "./fresh.ts";
-import { ninepfuseSubjects, type Subject } from "./ninepfuse.ts";
-import { mountSshfs, SSH_COMMANDS, sshfsMissing, sshfsPids } from "./sshfs.ts";
+import { sh } from "../../interop/fuse/rig.ts";
+import { bundledLauncher } from "../bundled_launcher.ts";
+import { peakMegabytesOf } from "../cost.ts";
+import { inTurn, publish, Samples } from "../report.ts";
+import { mountSshfs, SSH_COMMANDS, sshfsPids } from "./sshfs.ts";
 
-const { values: { files, mib, rounds, large, short, fresh, against, "9pfuse": only9pfuse } } = parseArgs({
+const DBENCH_SEC = 4;
+/** Work that a server does in the background must not count for the next row. */
+const REST = "sleep 0.5";
+
+/** Each runs in the mount, and `$2` is the folder of the inputs. */
+const UNPACK = 'mkdir t; tar -C t --no-same-owner -xf "$2/source.tar"';
+const READ = "find t -type f -exec cat {} + | wc -c";
+const REMOVE = "rm -r t";
+
+interface Mounted {
+  readonly folder: string;
+  /** The processes that serve it. */
+  readonly pids: readonly number[];
+}
+
+/** Each mounts a new, empty folder until the stack is disposed of. */
+const SUBJECTS: Record<string, (work: string, stack: AsyncDisposableStack) => Promise<Mounted>> = {
+  Lux9: lux9,
+  sshfs,
+  bindfs,
+};
+
+const { values } = parseArgs({
   options: {
     files: { type: "string", default: "2000" },
-    mib: { type: "string", default: "1024" },
-    large: { type: "boolean", default: false },
-    /** Only `tar -x`, `git add` and `rm -r`, on the default mount of a volume and of a host folder, and on sshfs. */
-    short: { type: "boolean", default: false },
-    /** Only `tar -x` and `rm -r` through 9pfuse, next to a plain 9P2000 server in memory. Needs Go. */
-    "9pfuse": { type: "boolean", default: false },
-    /** Only the rows of `fresh.ts`. `--against LAUNCHER` adds a column for another version. */
-    fresh: { type: "boolean", default: false },
-    against: { type: "string", multiple: true, default: [] },
+    mib: { type: "string", default: "512" },
     rounds: { type: "string", default: "3" },
   },
 });
-
-if (fresh) {
-  await benchFresh(Number(files), Number(rounds), against);
-  Deno.exit();
-}
-
-/** In this order, in one folder; $2 is the archive. `before` is not timed. */
-interface Case {
-  readonly name: string;
-  readonly script: string;
-  readonly before?: string;
-}
-const SMALL_FILES: readonly Case[] = [
-  { name: `tar -x, ${files} files`, script: 'mkdir t; tar -C t --no-same-owner -xf "$2"' },
-  { name: "stat of each", script: "find t -printf %s | wc -c" },
-  // 9pfuse reads at most 4 KiB at a time, which tar would take for the end.
-  { name: "tar -c", script: "tar -b 8 -cf - t | wc -c" },
-  { name: "git add", script: "cd t; git init -q; git add ." },
-  { name: "git status, 2 s after the last", before: "git -C t status; sleep 2", script: "git -C t status" },
-  { name: "rm -r", script: "rm -rf t" },
-];
-const LARGE_FILE: readonly Case[] = [
-  // New bytes each time: a volume stores the same ones only once.
-  {
-    name: `write ${mib} MiB and fsync`,
-    before: `rm -f big; head -c ${mib}M /dev/urandom >"$2.random"; sync`,
-    script: 'dd if="$2.random" of=big bs=1M conv=fsync',
-  },
-  { name: "read it", before: "dd if=big iflag=nocache count=0", script: "dd if=big of=/dev/null bs=1M" },
-  // Right after the last time: a virtual machine may give back cached pages that are not used.
-  { name: "read it again", before: "dd if=big of=/dev/null bs=1M", script: "dd if=big of=/dev/null bs=1M" },
-];
-const CASES = only9pfuse
-  ? SMALL_FILES.filter(({ name }) => /^(tar -x|rm -r)/.test(name))
-  : short
-  ? SMALL_FILES.filter(({ name }) => /^(tar -x|git add|rm -r)/.test(name))
-  : large
-  ? LARGE_FILE
-  : [...SMALL_FILES, ...LARGE_FILE];
-
-await using stack = new AsyncDisposableStack();
-const rig = stack.use(await Rig.start());
-const subjects = only9pfuse
-  ? await ninepfuseSubjects(rig, stack)
-  : (await mountSubjects()).filter(({ name }) => !short || name.startsWith("daemon") || name === "sshfs");
-const archive = `${rig.folder}/source.tar`;
-await writeSourceTar(archive, Number(files));
-const seconds = CASES.map(() => subjects.map((): number[] => []));
-const costs = CASES.map(() => subjects.map((): Cost[] => []));
-for (let round = 0; round < Number(rounds); round++) {
-  console.error(`Round ${round + 1} of ${rounds}`);
-  for (const [row, { script, before }] of CASES.entries()) {
-    for (const [column, { folder, pids }] of subjects.entries()) {
-      if (before) await timed(before, folder);
-      const cost = await measureCost(pids);
-      seconds[row][column].push(await timed(script, folder));
-      await untilIdle(rig.node.pid);
-      costs[row][column].push(await cost());
+const launcher = await bundledLauncher();
+const samples = new Samples(Object.keys(SUBJECTS));
+const top = await Deno.makeTempDir({ prefix: "lux9-bench-" });
+try {
+  await writeSourceTar(`${top}/source.tar`, Number(values.files));
+  await sh('head -c "$2"M /dev/urandom >"$1/large"', top, values.mib);
+  for (let round = 0; round < Number(values.rounds); round++) {
+    for (const [name, mount] of inTurn(Object.entries(SUBJECTS), round)) {
+      await sh('sync -f "$1"', top);
+      await using stack = new AsyncDisposableStack();
+      await measure(name, await mount(await Deno.makeTempDir({ dir: top }), stack));
     }
   }
-}
-print("seconds", seconds, 3);
-print("processor seconds of the servers", costsIn(({ processorMs }) => processorMs / 1000), 2);
-print("their peak MB", costsIn(({ peakMegabytes }) => peakMegabytes), 0);
-
-function costsIn(unit: (cost: Cost) => number): number[][][] {
-  return costs.map((row) => row.map((cell) => cell.map(unit)));
+  await publish("bench-mount", samples.table("seconds"));
+} finally {
+  await sh('rm -rf --one-file-system "$1"', top);
 }
 
-function print(title: string, figures: readonly number[][][], digits: number): void {
-  console.log(`\n| ${title} | ${subjects.map(({ name }) => name).join(" | ")} |`);
-  console.log(`|---|${"---|".repeat(subjects.length)}`);
-  for (const [row, { name }] of CASES.entries()) {
-    console.log(`| ${name} | ${figures[row].map((all) => median(all, digits)).join(" | ")} |`);
+async function measure(subject: string, { folder, pids }: Mounted): Promise<void> {
+  const run = (script: string) => sh(`cd "$1"; ${script}`, folder, top);
+  async function time(row: string, script: string): Promise<void> {
+    await run(REST);
+    await samples.time(row, subject, () => run(script));
   }
+  await time("fresh: unpack", UNPACK);
+  await time("fresh: read", READ);
+  await time("fresh: remove", REMOVE);
+  await run(UNPACK);
+  await time("`git add`", "cd t; git init -q; git add .");
+  await run("rm -rf t");
+  const output = await run(`dbench -t ${DBENCH_SEC} -D . 1; rm -rf clients`);
+  samples.add("dbench, for 100 MB", subject, 100 / Number(/^Throughput (\S+) MB/m.exec(output)![1]));
+  for (let i = 0; i < 2; i++) await run(`${UNPACK}; ${READ}; ${REMOVE}`);
+  await time("warm: unpack", UNPACK);
+  await time("warm: read", READ);
+  await time("warm: remove", REMOVE);
+  await time(`write ${values.mib} MiB and fsync`, 'dd if="$2/large" of=large bs=1M conv=fsync');
+  await run("dd if=large iflag=nocache count=0");
+  await time("read it, not cached by the mount", "dd if=large of=/dev/null bs=1M");
+  await run('cmp large "$2/large"');
+  samples.add(
+    "peak memory of all processes, MB",
+    subject,
+    pids.reduce((sum, pid) => sum + peakMegabytesOf(pid), 0),
+  );
 }
 
-async function mountSubjects(): Promise<Subject[]> {
-  await sh('cd "$1"; mkdir disk host/own host/in host/9pfuse', rig.folder);
-  const inNode = stack.use(await rig.mountInProcess()).directory;
-  const { directory, pid } = stack.use(await rig.mount());
-  const node = rig.node.pid;
-  await sh('cd "$1"; mkdir own in', `${directory}/volume`);
-  const found = [
-    { name: "disk", folder: `${rig.folder}/disk`, pids: [] },
-    { name: "in-process, volume", folder: `${inNode}/volume/in`, pids: [node] },
-    { name: "in-process, host", folder: `${inNode}/host/in`, pids: [node] },
-    { name: "daemon, volume", folder: `${directory}/volume/own`, pids: [node, pid] },
-    { name: "daemon, host", folder: `${directory}/host/own`, pids: [node, pid] },
-  ];
-  for (const [name, command] of Object.entries(SSH_COMMANDS)) {
-    if (sshfsMissing()) console.error(`SKIP ${name}: ${sshfsMissing()}`);
-    else {
-      const folder = await mountSshfs(command, rig.folder, stack);
-      found.push({ name, folder, pids: await sshfsPids(folder) });
-    }
-  }
-  if (ninepfuseMissing()) console.error(`SKIP 9pfuse: ${ninepfuseMissing()}`);
-  else {found.push({
-      name: "9pfuse",
-      folder: `${stack.use(await mountFuse(rig.address)).directory}/host/9pfuse`,
-      // Without 9pfuse itself.
-      pids: [node],
-    });}
-  return found;
+async function lux9(work: string, stack: AsyncDisposableStack): Promise<Mounted> {
+  const run = (...words: string[]) => mustRun(launcher, ["--home", `${work}/home`, ...words]);
+  await Deno.mkdir(`${work}/tree`);
+  await run("up", "--detach");
+  stack.defer(async () => void await run("down"));
+  await run("mount", `${work}/tree`);
+  stack.defer(async () => void await run("umount", `${work}/tree`));
+  await Deno.mkdir(`${work}/tree/data/work`);
+  return { folder: `${work}/tree/data/work`, pids: await pidsNaming(work) };
 }
 
-/** NaN where the command fails. */
-async function timed(script: string, folder: string): Promise<number> {
-  const began = performance.now();
-  try {
-    await sh(`cd "$1"; ${script}`, folder, archive);
-    return (performance.now() - began) / 1000;
-  } catch (thrown) {
-    console.error(`${folder}: ${String(thrown).slice(0, 500)}`);
-    return NaN;
-  }
+async function sshfs(work: string, stack: AsyncDisposableStack): Promise<Mounted> {
+  const folder = await mountSshfs(SSH_COMMANDS.sshfs, work, stack);
+  return { folder, pids: await sshfsPids(folder) };
 }
 
-function median(values: number[], digits: number): string {
-  return values.some(Number.isNaN)
-    ? "fails"
-    : values.toSorted((a, b) => a - b)[values.length >> 1].toFixed(digits);
+/** The floor: a file system in C that only passes each request on to the disk. */
+async function bindfs(work: string, stack: AsyncDisposableStack): Promise<Mounted> {
+  await sh('cd "$1"; mkdir served mounted; bindfs --no-allow-other "$1/served" mounted', work);
+  stack.defer(async () => void await sh('fusermount3 -u "$1/mounted"', work));
+  return { folder: `${work}/mounted`, pids: await pidsNaming(work) };
+}
+
+/** The processes whose command lines have this path. */
+async function pidsNaming(path: string): Promise<number[]> {
+  return (await mustRun("pgrep", ["-f", path])).trim().split("\n").map(Number);
 }

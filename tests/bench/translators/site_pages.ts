@@ -12,7 +12,7 @@ export function postText(title: string, mark: string): string {
 /** The files of a translator named render, with its script first. */
 export type Renderer = Readonly<Record<string, string>>;
 
-export const MARKDOWN_IT: Renderer = {
+const MARKDOWN_IT: Renderer = {
   "render.ts": String.raw`
 import markdownIt from "npm:markdown-it@14.1.0";
 import nunjucks from "npm:nunjucks@3.2.4/browser/nunjucks.js";
@@ -24,7 +24,7 @@ export default function (input) {
 }`,
 };
 
-export const JINJA: Renderer = {
+const JINJA: Renderer = {
   "render.py": `
 import re
 from jinja2 import Environment, FileSystemLoader
@@ -36,7 +36,7 @@ def translate(input):
   "requirements.txt": "jinja2==3.1.6\n",
 };
 
-export const PREPARED_JINJA: Renderer = {
+const PREPARED_JINJA: Renderer = {
   ...JINJA,
   "render.py": `
 import re
@@ -51,7 +51,7 @@ def translate(input):
 };
 
 export const RENDERERS: Readonly<Record<string, Renderer>> = {
-  "markdown-it and Nunjucks, as Eleventy uses": MARKDOWN_IT,
-  "md2html, and Python with Jinja2": JINJA,
-  "md2html, and Python with Jinja2, prepared": PREPARED_JINJA,
+  "markdown-it and Nunjucks": MARKDOWN_IT,
+  "md2html and Python's Jinja2": JINJA,
+  "md2html and Python's Jinja2, with prepared templates": PREPARED_JINJA,
 };

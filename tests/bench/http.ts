@@ -1,73 +1,38 @@
 /** HTTP next to nginx and `rclone serve webdav`, on one folder and in interleaved rounds. Needs them, wrk and curl. */
 import { randomBytes } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { HttpRig } from "../../http/rig.ts";
-import { inFolder, run } from "../../support/lux9_command.ts";
-import { TestNode } from "../../support/node.ts";
-import { until } from "../../support/slowness.ts";
-import { freePort } from "../../../tools/test/free_port.ts";
-import { cpuName, median, publish, table } from "../report.ts";
+import { HttpRig } from "../http/rig.ts";
+import { inFolder, run } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
+import { freePort } from "../../tools/test/free_port.ts";
+import { bundledLauncher } from "./bundled_launcher.ts";
+import { inTurn, publish, Samples } from "./report.ts";
 
 const { values } = parseArgs({
   options: {
     mib: { type: "string", default: "1024" },
     rounds: { type: "string", default: "3" },
-    rest: { type: "string", default: "40" },
   },
 });
-const [MIB, ROUNDS, REST_SECONDS] = [values.mib, values.rounds, values.rest].map(Number);
-const MEGABYTES_MAX = 130;
-const DENO_ALONE = `${import.meta.dirname}/deno_alone.ts`;
+const MIB = Number(values.mib);
+const launcher = await bundledLauncher();
 
 await inFolder(async (folder) => {
   const files = `${folder}/files`;
   await fill(files);
   const yaml = `mounts: [{at: /f, host: ${files}}]`;
-  const memory: string[][] = [];
-  let idleMegabytes: number;
-  {
-    await using plain = await TestNode.start({ yaml, data: "volume" });
-    idleMegabytes = plain.rssBytes() / 1e6;
-  }
-  const weigh = (what: string, node: TestNode) => {
-    const megabytes = node.rssBytes() / 1e6;
-    memory.push([
-      what,
-      (megabytes - idleMegabytes).toFixed(0),
-      megabytes <= MEGABYTES_MAX ? "yes" : "**no**",
-    ]);
-  };
-  await using rig = await HttpRig.start({ yaml });
-  weigh("with a listener", rig.node);
-  for (const path of ["/", "/api/v1/list?path=/f", "/api/v1/files/f/small"]) {
-    await (await rig.fetch(path)).bytes();
-  }
-  weigh("after the page, a listing and a file", rig.node);
+  await using rig = await HttpRig.start({ yaml, launcher });
   await using nginx = await serve("nginx", (port) => ["-e", "stderr", "-c", nginxConfig(folder, port)]);
   await using rclone = await serve(
     "rclone",
     (port) => ["serve", "webdav", "-q", "--config=", `--addr=127.0.0.1:${port}`, files],
   );
-  await using deno = await serve(Deno.execPath(), (port) => ["run", "-A", DENO_ALONE, files, `${port}`]);
-  const speeds = await compare(
-    [`${rig.url}/api/v1/files/f`, nginx.url, rclone.url, deno.url],
-    `Authorization: Bearer ${rig.token}`,
-    files,
-  );
-  weigh("right after the load above", rig.node);
-  await sleep(REST_SECONDS * 1000);
-  weigh(`${REST_SECONDS} s later`, rig.node);
-  const text = [
-    `${cpuName()}, ${navigator.hardwareConcurrency} cores for server and client. Medians of ${ROUNDS} rounds.`,
-    table(["", "Lux9", "nginx", "rclone", "Deno alone", "of nginx", "of rclone", "met"], speeds),
-    table(["a node", "MB more than without HTTP", "met"], memory),
-  ].join("\n\n");
-  console.log(text);
-  if (Deno.args.length === 0) await publish("bench-http", text);
+  const urls = { Lux9: `${rig.url}/api/v1/files/f`, nginx: nginx.url, rclone: rclone.url };
+  const samples = await compare(urls, `Authorization: Bearer ${rig.token}`, files);
+  await publish("bench-http", samples.table("work"));
 });
 
-async function compare(urls: readonly string[], header: string, files: string): Promise<string[][]> {
+async function compare(urls: Record<string, string>, header: string, files: string): Promise<Samples> {
   async function small(url: string): Promise<number> {
     const said = await output("wrk", "-t1", "-c32", "-d3s", "-H", header, `${url}/small`);
     if (/Non-2xx|Socket errors/.test(said)) throw new Error(said);
@@ -85,28 +50,20 @@ async function compare(urls: readonly string[], header: string, files: string): 
   }
   const cases = {
     "GET of 1 KiB, 32 connections, /s": small,
-    [`${MIB} MiB down, MB/s`]: (url: string) => curl(`${url}/large`),
-    [`${MIB} MiB up, MB/s`]: up,
+    [`${MIB.toLocaleString("en")} MiB down, MB/s`]: (url: string) => curl(`${url}/large`),
+    [`${MIB.toLocaleString("en")} MiB up, MB/s`]: up,
   };
-  const rows: string[][] = [];
-  for (const [name, measure] of Object.entries(cases)) {
-    const rates = urls.map((): number[] => []);
+  const samples = new Samples(Object.keys(urls));
+  for (const [row, measure] of Object.entries(cases)) {
     // The first round warms up.
-    for (let round = 0; round <= ROUNDS; round++) {
-      for (const [i, url] of urls.entries()) rates[i].push(await measure(url));
+    for (let round = 0; round <= Number(values.rounds); round++) {
+      for (const [name, url] of inTurn(Object.entries(urls), round)) {
+        const rate = await measure(url);
+        if (round > 0) samples.add(row, name, rate);
+      }
     }
-    const medians = rates.map((each) => median(each.slice(1)));
-    const [ofNginx, ofRclone] = medians.slice(1).map((theirs) => medians[0] / theirs);
-    const met = ofNginx >= 0.5 && ofRclone > 1 ? "yes" : "**no**";
-    rows.push([
-      name,
-      ...medians.map((rate) => Math.round(rate).toLocaleString("en")),
-      ofNginx.toFixed(2),
-      ofRclone.toFixed(2),
-      met,
-    ]);
   }
-  return rows;
+  return samples;
 }
 
 async function fill(files: string): Promise<void> {
