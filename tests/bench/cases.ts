@@ -1,4 +1,4 @@
-/** What is compared with diod. */
+/** A 9P operation that the benchmark times on Lux9 and on diod. */
 export interface Case {
   readonly what: string;
   /** A folder of the machine, or a volume. diod serves the folder for both. */

@@ -1,4 +1,4 @@
-/** What a job costs the processes that do it. */
+/** Measures the processor time and memory that processes use for a job. */
 import { cpuMsOf } from "../../tools/test/surroundings.ts";
 import { untilIdle } from "./idle.ts";
 import type { Samples } from "./report.ts";

@@ -1,4 +1,4 @@
-/** What a mesh costs each of its nodes as it grows. All nodes are real, and have a copy of one volume. It exits with 1 if a limit is exceeded, and needs root. */
+/** Measures the traffic, processor time and memory of each node as a mesh grows. All nodes are real, and have a copy of one volume. It exits with 1 if a limit is exceeded, and needs root. */
 import { parseArgs } from "node:util";
 import { Files } from "../../mesh/files.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
