@@ -42,8 +42,13 @@ Deno.test("a session with scopes moves a folder between stores, but not into its
 
 Deno.test("a file that replaces another by a move or a copy is open to no more users", async () => {
   await using both = await folders();
-  await using service = await served(both.ns.server as FileServer);
-  await using tree = await Tree.dial(service.address, { uname: "owner" });
+  // A move keeps the owner, and only root could give a file in the folder to another user.
+  await using service = await served(both.ns.server as FileServer, {}, () => ({
+    name: `uid:${Deno.uid()}`,
+    groups: new Set([`gid:${Deno.gid()}`]),
+    standing: "owner",
+  }));
+  await using tree = await Tree.dial(service.address);
   for (const transfer of [move, copy]) {
     for (const from of ["/top/sub/new", "/mem/new"]) {
       for (const [old, given, wanted] of [[0o600, 0o644, 0o600], [0o644, 0o700, 0o700]]) {
