@@ -29,7 +29,7 @@ import { Pass, type PassOptions } from "./pass.ts";
 import { unmarkRestingFiles } from "./send/growing_files.ts";
 import { recoverSends } from "./send/recover_sends.ts";
 import { Missing, Sides } from "./sides.ts";
-import { noteJournalsSeen } from "./stale_journal.ts";
+import { noteJournalsSeen } from "./database/stale_journal.ts";
 import { equalBlocks } from "./tree_block.ts";
 import { walk } from "./walk.ts";
 import { LongJobs } from "../pending/long_jobs.ts";

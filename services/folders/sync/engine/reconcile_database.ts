@@ -24,7 +24,7 @@ import { stageFile } from "./receive.ts";
 import { addsNothing, markOtherNames } from "./reconcile.ts";
 import { waitForWriter, waitsForRest } from "./seen.ts";
 import { type Outgoing, prepareSend } from "./send/send.ts";
-import { isFromBeforeRule, isLeftBehind } from "./stale_journal.ts";
+import { isFromBeforeRule, isLeftBehind } from "./database/stale_journal.ts";
 import type { Use } from "../../../../os/libc/file_use.ts";
 import { NineError } from "../../../../os/mod.ts";
 import { Unconfirmed } from "../pending/backlog.ts";

@@ -1,9 +1,9 @@
 /** Finds journals in the tree that belong to an earlier database. The formats: https://www.sqlite.org/fileformat2.html */
 import { Buffer } from "node:buffer";
-import { blockCount, hashOf, parseTime } from "../entry.ts";
-import type { BaseIndex } from "../bases/base_index.ts";
-import type { DatabaseFile } from "./database_files.ts";
-import type { Pass } from "./pass.ts";
+import { blockCount, hashOf, parseTime } from "../../entry.ts";
+import type { BaseIndex } from "../../bases/base_index.ts";
+import type { DatabaseFile } from "../database_files.ts";
+import type { Pass } from "../pass.ts";
 
 const DATABASE_HEADER_BYTES = 100;
 const WAL_HEADER_BYTES = 32;
