@@ -93,16 +93,7 @@ export class AccessModel {
         this.#edit((yaml) => delete yaml.shares, { ends: rights(MEMBERS, BOTH, "notes") }),
       ...!isServed && {
         "serve": () => this.#run({}, "serve", `${top}/books`, "/books"),
-        "serve --allow": () =>
-          this.#run(
-            { gives: rights([one], BOTH, "books") },
-            "serve",
-            `${top}/books`,
-            "/books",
-            "--allow",
-            one,
-            "--write",
-          ),
+        "serve --allow": () => this.#serveToWriter(one),
       },
       ...isServed && {
         "mesh allow": () =>
@@ -172,6 +163,16 @@ export class AccessModel {
     this.#taxes = terms;
     this.#isUnshared = false;
     return effect;
+  }
+
+  /** A reader cannot be given the right to write, and so gains nothing. */
+  async #serveToWriter(name) {
+    const words = ["serve", `${this.top}/books`, "/books", "--allow", name, "--write"];
+    if (this.isLenient || !this.#readers.has(name)) {
+      return this.#run({ gives: rights([name], BOTH, "books") }, ...words);
+    }
+    const { code, err } = await this.alpha.try(...words);
+    assert.ok(code !== 0 && err.includes(`${name} is a reader`), err);
   }
 
   async #unshare() {
