@@ -15,17 +15,17 @@ Deno.test("a folder comes back from a restore point without a node", (t) =>
     const { on, usb, key } = node;
     const elsewhere = (...words: string[]) => lux9("vault", ...words, usb, ...key, "--home", `${top}/new`);
     sh(
-      `mkdir -p docs/thesis/empty; cd docs/thesis; echo good >text; chmod 750 text; ln -s text link; : >nothing
+      `mkdir -p papers/thesis/empty; cd papers/thesis; echo good >text; chmod 750 text; ln -s text link; : >nothing
       echo latin >"$(printf 'gr\\366\\337e')"; head -c 3000000 /dev/urandom >figure; truncate -s 9M figure
       echo other >../thesis-notes; cp -a .. ../../want`,
     );
 
-    await node.fails(/no folder/, "vault", "add", `${top}/docs`, `${usb}/typo/vault`, ...key);
-    assert.match(await on("vault", "add", `${top}/docs`, usb, ...key), /^docs in .* is up to date/m);
-    await on("volume", "retention", "docs", "--daily", "3650");
-    sh("echo scrambled | tee docs/thesis/text >docs/thesis/figure");
+    await node.fails(/no folder/, "vault", "add", `${top}/papers`, `${usb}/typo/vault`, ...key);
+    assert.match(await on("vault", "add", `${top}/papers`, usb, ...key), /^papers in .* is up to date/m);
+    await on("volume", "retention", "papers", "--daily", "3650");
+    sh("echo scrambled | tee papers/thesis/text >papers/thesis/figure");
     await on("vault", "sync");
-    await on("vault", "rm", "docs", usb);
+    await on("vault", "rm", "papers", usb);
     const [good] = JSON.parse((await elsewhere("history", "--json")).out);
 
     await t.step(
@@ -78,15 +78,15 @@ Deno.test("a folder comes back from a restore point without a node", (t) =>
     });
 
     await t.step("prune deletes a point on purpose", async () => {
-      await on("vault", "add", "docs", usb);
-      const preview = ["vault", "prune", "docs", usb, "--dry-run"];
+      await on("vault", "add", "papers", usb);
+      const preview = ["vault", "prune", "papers", usb, "--dry-run"];
       assert.match(await on(...preview), /delete 0 restore points/);
       assert.match(await on(...preview, "--point", good.id), new RegExp(`point ${good.id} .*6 files`));
       await node.fails(/no restore point abc/, ...preview, "--point", "abc");
-      await on("volume", "retention", "docs", "--everything", "0", "--hourly", "0", "--daily", "0");
+      await on("volume", "retention", "papers", "--everything", "0", "--hourly", "0", "--daily", "0");
       assert.match(await on(...preview), /delete 0 restore points/);
       assert.match(await on(...preview, "--shorten"), new RegExp(`point ${good.id}`));
-      await on("vault", "prune", "docs", usb, "--point", good.id, "--yes", ...key);
+      await on("vault", "prune", "papers", usb, "--point", good.id, "--yes", ...key);
       assert.match(
         (await elsewhere("restore", "--at", good.id, "--to", `${top}/gone`)).err,
         /no restore point/,
@@ -99,20 +99,20 @@ Deno.test("vault commands in a home whose node is stopped", (t) =>
     const home = ["--home", `${top}/home`];
     const add = async (...words: string[]): Promise<string | undefined> =>
       JSON.parse(await ok("vault", "add", ...words, "--json", ...home)).paperKey;
-    const check = () => lux9("vault", "check", "docs", `${top}/usb`, "--key", `${top}/key`, ...home);
-    await Deno.mkdir(`${top}/docs`);
-    for (let i = 0; i < 25; i++) await Deno.writeFile(`${top}/docs/scan${i}`, randomBytes(10_000));
-    await add(`${top}/docs`, `${top}/usb`);
+    const check = () => lux9("vault", "check", "papers", `${top}/usb`, "--key", `${top}/key`, ...home);
+    await Deno.mkdir(`${top}/papers`);
+    for (let i = 0; i < 25; i++) await Deno.writeFile(`${top}/papers/scan${i}`, randomBytes(10_000));
+    await add(`${top}/papers`, `${top}/usb`);
 
     await t.step(
       "a home that learns of a replaced paper key seals no new vault with the old one",
       async () => {
         cpSync(`${top}/home/vaults`, `${top}/before`, { recursive: true });
-        await Deno.writeTextFile(`${top}/key`, (await add("docs", `${top}/usb`, "--new-key"))!);
+        await Deno.writeTextFile(`${top}/key`, (await add("papers", `${top}/usb`, "--new-key"))!);
         rmSync(`${top}/home/vaults`, { recursive: true });
         await Deno.rename(`${top}/before`, `${top}/home/vaults`);
         assert.match((await lux9("vault", "sync", ...home)).err, /changed the vault's paper key/);
-        assert.match(await add("docs", `${top}/second`) ?? "the old key", /^AGE-SECRET-KEY/);
+        assert.match(await add("papers", `${top}/second`) ?? "the old key", /^AGE-SECRET-KEY/);
       },
     );
 
@@ -128,10 +128,10 @@ Deno.test("vault commands in a home whose node is stopped", (t) =>
         const other = ["--home", `${top}/other`];
         await add("data", disk);
         await ok("vault", "rm", "data", disk, ...home);
-        const { err } = await lux9("vault", "add", "docs", disk, "--new-key", ...home);
+        const { err } = await lux9("vault", "add", "papers", disk, "--new-key", ...home);
         assert.match(err, /Keep the old paper.*1 other volume in \S+ \(data\)/);
-        await ok("vault", "restore", "docs", `${top}/usb`, "--key", `${top}/key`, ...other);
-        const refused = await lux9("vault", "add", "docs", `${top}/usb`, "--new-key", ...other);
+        await ok("vault", "restore", "papers", `${top}/usb`, "--key", `${top}/key`, ...other);
+        const refused = await lux9("vault", "add", "papers", `${top}/usb`, "--new-key", ...other);
         assert.match(refused.err, /No new key was made.*--key -/);
         assert.equal(refused.out, "");
       },

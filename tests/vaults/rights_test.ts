@@ -89,12 +89,12 @@ Deno.test("a point stores its gaps, and history and restore show them", (t) =>
       await lux9("vault", "sync", "--home", node.home);
       return JSON.parse((await vault("history", "--json")).out).at(-1).gaps;
     };
-    sh("mkdir -p docs/closed; echo a >docs/closed/a");
-    await on("vault", "add", `${top}/docs`, usb, "--thin", ...key);
+    sh("mkdir -p papers/closed; echo a >papers/closed/a");
+    await on("vault", "add", `${top}/papers`, usb, "--thin", ...key);
 
     await t.step("a special file, and a directory that cannot be synced", async () => {
       // Unlike a mode, rules behind a symlink keep root out too.
-      sh("mkfifo docs/pipe; ln -s nowhere docs/closed/.lux9ignore");
+      sh("mkfifo papers/pipe; ln -s nowhere papers/closed/.lux9ignore");
       assert.deepEqual(await nextGaps(), [
         { kind: "unreadable", count: 1, paths: ["/closed"] },
         { kind: "special", count: 1, paths: ["/pipe"] },
@@ -103,18 +103,18 @@ Deno.test("a point stores its gaps, and history and restore show them", (t) =>
       for (const words of [["--to", `${top}/out`], ["--as", "again"]]) {
         assert.match((await vault("restore", ...words)).err, /could not be read.*: closed\n.*fifos.*: pipe/);
       }
-      sh("rm -r docs/pipe docs/closed");
+      sh("rm -r papers/pipe papers/closed");
       assert.equal(await nextGaps(), undefined);
     });
 
     await t.step("a thin folder's file that was overwritten before its upload", async () => {
-      await on("vault", "rm", "docs", usb);
+      await on("vault", "rm", "papers", usb);
       for (const snapshot of ["first", "second"]) {
-        sh("head -c 2000000 /dev/urandom >docs/video");
-        await on("folder", "scan", `${top}/docs`);
-        await on("snapshot", "create", "docs", snapshot);
+        sh("head -c 2000000 /dev/urandom >papers/video");
+        await on("folder", "scan", `${top}/papers`);
+        await on("snapshot", "create", "papers", snapshot);
       }
-      await on("vault", "add", "docs", usb);
+      await on("vault", "add", "papers", usb);
       const { out } = await vault("history");
       assert.match(out, /snapshot first, 1 without contents/);
       assert.match(out, /snapshot second$/m);
