@@ -146,7 +146,10 @@ interopTest("in place: two machines that have the same folder come to one volume
   // A volume on each side, as when neither had heard of the other.
   await beta.lux9("share", `${here}/twice`, "--in-place");
   await beta.lux9("unshare", "twice");
-  await eventually(async () => !(await alpha.lux9("mesh", "status")).includes("twice"), "alpha hears of it");
+  await eventually(
+    async () => !(await alpha.lux9("mesh", "status")).includes("subscribe twice"),
+    "alpha hears of it",
+  );
   await alpha.lux9("share", `${there}/twice`);
   await hears("twice");
   await beta.lux9("subscribe", "twice", "--merge");
