@@ -52,6 +52,10 @@ const PROMISED: Readonly<Record<string, Promised>> = {
       [ -z "$(ss -Hltnp | grep -Fv -e sshd -e 127.0.0.1: -e '[::1]:')" ]
       lux9 plan | grep -q 'No changes'`,
   },
+  "lux9 open --off": {
+    script:
+      `run; for _ in $(seq 100); do [ -n "$(ss -Hltnp | grep -v sshd)" ] || exit 0; sleep .2; done; exit 1`,
+  },
   "lux9 down": { script: "run; ! lux9 ls /" },
   "deno task start": {
     script: `(cd "$CHECKOUT"; run) > started 2>&1 &
