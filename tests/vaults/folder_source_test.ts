@@ -30,7 +30,7 @@ Deno.test("a bounded volume whose vault dies still has its synced folder", async
   const advises = (isAlarmed: boolean) =>
     until(
       "the advice changes",
-      async () => /has no backup/.test((await lux9("advise", "--home", home)).out) === isAlarmed,
+      async () => /data has no backup/.test((await lux9("advise", "--home", home)).out) === isAlarmed,
       90_000,
     );
   async function removeVault(vault: string, warning: RegExp): Promise<void> {
