@@ -1,4 +1,4 @@
-/** The typed model on real nodes, with applications on WebSockets, a partition, and a node of version 0.4.0. */
+/** The typed model on real nodes, with applications on WebSockets, a partition, and a node of the previous release. */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import * as Automerge from "@automerge/automerge";
@@ -15,7 +15,7 @@ import { Client } from "./client.ts";
 
 const WAIT_MS = 120_000;
 const PORT = 8090;
-/** The nodes are alpha, beta, and the one of version 0.4.0. */
+/** The nodes are alpha, beta, and the one of the previous release. */
 const OLD = 2;
 /** Runs on a node's host, whose network this process cannot reach, and joins a Unix socket to the node's HTTP port. */
 const BRIDGE = `

@@ -133,6 +133,19 @@ Deno.test("saves keep types and formatting", async (t) => {
     assert.deepEqual([doc.archive, doc.page], [[{ ...first.cards[3], at: 1 }], 3]);
   });
 
+  await t.step("the items of a removed list come back with their types in another order", async () => {
+    for (const make of [(n: number) => new Counter(n), (n: number) => new ImmutableString(`${n}`)]) {
+      const id = await create((doc) => {
+        doc.tasks = [{ id: 1, title: "tea", steps: [] }];
+        doc.tasks[0].steps.push(...[1, 2, 3].map(make));
+      });
+      const [task] = (await node.read(id)).tasks;
+      await node.update(id, (file) => file.tasks = []);
+      await node.update(id, (file) => file.tasks = [{ ...task, steps: task.steps.toReversed() }]);
+      assert.deepEqual((await node.sync(id)).tasks[0].steps, [3, 2, 1].map(make));
+    }
+  });
+
   await t.step("other spellings keep a type, and unrelated values are no obstacle", async () => {
     const id = await create((doc) => {
       Object.assign(doc, { a: new Date(1), b: new Date(2), c: new Date(3), empty: "", far: Infinity });

@@ -267,12 +267,13 @@ export class Origins implements Disposable {
     const found = choose(moved, place) ??
       agreed(this.#conflicts.equalTo(json).filter((one) => !one.parent || isDistinctive(one)));
     if (found) return found;
-    if (typeof json === "number") {
-      if (typeof key === "string" || !place.parent) return undefined;
-      // In a list with equal items, a number may move while its old place counts as edited.
-      const equal = [...this.#all.equalTo(json), ...this.#conflicts.equalTo(json)];
-      return agreed(equal.filter((one) => one.parent === place.parent));
+    if (typeof key === "number" && place.parent) {
+      // An item may move while its old place counts as edited, or within a list that the save copies or brings back.
+      const equal = [this.#all, this.#conflicts, this.#dropped].flatMap((pool) => pool.equalTo(json));
+      const sibling = agreed(equal.filter((one) => one.parent === place.parent));
+      if (sibling) return sibling;
     }
+    if (typeof json === "number") return undefined;
     const copied = this.#all.equalTo(json);
     return copied.some(isDistinctive) ? agreed(copied) : undefined;
   }
