@@ -87,7 +87,19 @@ Deno.test("random tables give back their texts, and their amounts in the spellin
     const text = [["name", "sum"], ...rows.map(({ name, sum }) => [name, format(sum)])].map((row) =>
       row.map(quoted).join(delimiter) + end
     ).join("");
-    const json = runModule("csv2json", Buffer.from(text), ["types=true"]).toString();
+    const json = tableAsJson(text);
     assert.deepEqual(JSON.parse(json), rows, `${text}\n${json}`);
   }
 });
+
+/** csv2json refuses a quoted field whose lines look like rows, since its quotes may be stray ones. The test then answers as a user would. */
+function tableAsJson(text: string): string {
+  const convert = (...more: string[]) =>
+    runModule("csv2json", Buffer.from(text), ["types=true", ...more]).toString();
+  try {
+    return convert();
+  } catch (thrown) {
+    assert.match(`${thrown}`, /spans lines that look like rows/);
+    return convert("quotes=true");
+  }
+}
