@@ -1,4 +1,4 @@
-/** LUX9_BUNDLE names an unpacked bundle to measure with; its cli/version.ts is changed. */
+/** LUX9_RELEASE_FOLDER names an unpacked bundle to measure with; its cli/version.ts is changed. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { Tree } from "../../9p/mod.ts";
@@ -24,7 +24,7 @@ Deno.test("a release reaches a member, and one changed file costs at most 5 % of
     await on("alpha", "release", "init", "--root-key", `${folder}/root.key`);
 
     const files = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`lib/${i}`, randomBytes(50_000)]));
-    const bundle = Deno.env.get("LUX9_BUNDLE") ?? writeRelease(`${folder}/lux9`, "9.2.0", files);
+    const bundle = Deno.env.get("LUX9_RELEASE_FOLDER") ?? writeRelease(`${folder}/lux9`, "9.2.0", files);
     async function bytesReceivedAfter(version: string): Promise<[number, number]> {
       Deno.writeTextFileSync(`${bundle}/cli/version.ts`, `export const VERSION = "${version}";\n`);
       await on("alpha", "release", "publish", bundle);
