@@ -219,7 +219,7 @@ Deno.test({
         }
         assert.match(problems.first.find(({ path }) => path === "link")!.reason, /no symlinks/);
         assert.equal((await lab.node.client.stat(`${f.path}/Readme`)).mode & 0o777, 0o755);
-        assert.deepEqual(f.onDisk(), { Readme: "5", script: "6" });
+        assert.deepEqual(await f.onDiskBetweenRetries(), { Readme: "5", script: "6" });
         assert.deepEqual(await f.inTree(), { ...refused, Readme: "5", script: "6" });
         assert.equal((await lab.node.client.stat(`${f.path}/script`)).mode & 0o777, 0o700);
         assert.equal(await lab.node.client.readlink(`${f.path}/link`), "script");

@@ -86,6 +86,16 @@ export class SyncedFolder {
     return filesIn(this.folder);
   }
 
+  /** The files on the disk at a moment without temporary files. Each retry of a failed copy makes one for a short time. */
+  async onDiskBetweenRetries(): Promise<Files> {
+    let files: Files = {};
+    await until(
+      () => `no temporary file is among ${Object.keys(files).join(", ")}`,
+      () => !Object.keys(files = this.onDisk()).some((path) => path.includes(".lux9-new-")),
+    );
+    return files;
+  }
+
   async inTree(dir = ""): Promise<Files> {
     const { client } = this.node;
     const files: Files = {};
