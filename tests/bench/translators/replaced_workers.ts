@@ -50,6 +50,8 @@ export async function replacedWorkers(runs: number): Promise<Verdict> {
   };
   const usageAfter = async (end: number) => {
     await Promise.all(Array.from({ length: IN_FLIGHT }, () => caller(end)));
+    // A Worker is replaced only when a run needs it, so fill the pool before counting.
+    await Promise.all(Array.from({ length: IN_FLIGHT }, () => one("cat")));
     await sleep(REST_MS);
     collectGarbage();
     return { megabytes: Deno.memoryUsage().rss / MIB, descriptors: openDescriptors(Deno.pid) };
