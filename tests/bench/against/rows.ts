@@ -9,6 +9,7 @@ import { Tree } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { postText } from "../translators/site_pages.ts";
 import { mustRun } from "../../interop/command.ts";
+import { newPaperKey } from "../../../services/vaults/format/mod.ts";
 
 /** One version's turn at a row. */
 export interface Turn {
@@ -28,6 +29,7 @@ export interface Turn {
 }
 
 const MIB = 2 ** 20;
+const PAPER_KEY = await newPaperKey();
 
 export const ROWS: Readonly<Record<string, (turn: Turn) => Promise<void>>> = {
   async "start of a node"({ solo, time }) {
@@ -132,6 +134,15 @@ export const ROWS: Readonly<Record<string, (turn: Turn) => Promise<void>>> = {
     await removeRateLimit(turn.network);
   },
   "folder to folder, 2,000 small files": (turn) => folderToFolder(turn, 2000, 300),
+
+  async "first backup of 10,000 files of 20 kB"({ solo, name, folder, time }) {
+    await makeFiles(name, folder, 10_000, 20_000);
+    await Deno.writeTextFile(`${folder}/key`, PAPER_KEY);
+    const vault = [`${folder}/vault`, "--key", `${folder}/key`];
+    await time(() => solo.run("vault", "add", `${folder}/${name}`, ...vault));
+    await solo.run("vault", "restore", ...vault, "--to", `${folder}/copy`);
+    await sh('diff -r "$1/$2" "$1/copy"', folder, name);
+  },
 };
 
 async function folderToFolder(
