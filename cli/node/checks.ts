@@ -33,7 +33,7 @@ export interface Check {
 }
 
 /** The Deno that everything is tested with. */
-const DENO_TESTED = "2.9.6";
+const DENO_TESTED = "2.9.11";
 const PACKAGES = ["commander", "yaml", "zod"];
 const DISK_BYTES_LOW = 1024 ** 3;
 /** Each open host file, and each connection, takes one. */

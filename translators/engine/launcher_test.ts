@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { pinned } from "../../cli/pins.ts";
 import { WASMTIME_SHA256, WASMTIME_VERSION } from "../wasmtime/library.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 
@@ -27,7 +28,9 @@ async function installed(program = `console.log("it runs")`, { ownDeno = false }
   const stamp = `
     for tool in ${TOOLS}; do ln -s "$(command -v $tool)" bin/; done
     { sha256sum <deno.lock; echo https://mirror.invalid/; } >.lux9/deno-dir/npm/lux9-packages
-    { sha256sum <deno.lock; printf '%s\\n' "$DENO" "$DENO"; stat -L -c '%i %s %Y' -- "$DENO"; } >.lux9/deno-dir/lux9-ready`;
+    { sha256sum <deno.lock; printf '%s\\n' "$DENO" "$DENO"; stat -L -c '%i %s %Y' -- "$DENO"; } >.lux9/deno-dir/lux9-ready-${
+      pinned("DENO_VERSION")
+    }`;
   const made = await new Deno.Command("sh", {
     args: ["-c", stamp],
     cwd: root,

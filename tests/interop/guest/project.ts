@@ -50,7 +50,7 @@ export async function guestProject(): Promise<GuestProject> {
   files[deno] = await Deno.readFile(Deno.execPath());
   const lock = hex(await crypto.subtle.digest("SHA-256", await Deno.readFile(`${PROJECT_ROOT}/deno.lock`)));
   const stamp = [`${lock}  -`, "", deno, "not asked for the pinned one", ""].join("\n");
-  files[`${cache}/lux9-ready`] = new TextEncoder().encode(stamp);
+  files[`${cache}/lux9-ready-${pinned}`] = new TextEncoder().encode(stamp);
   const programs = [Deno.execPath(), which("mount"), which("umount")].filter((path) => path !== undefined);
   return { files, programs };
 }
