@@ -4,7 +4,7 @@ import config from "../deno.json" with { type: "json" };
 /** The heading of each group, and the names of its tasks. */
 const GROUPS: Readonly<Record<string, RegExp>> = {
   "Running Lux9": /^(start|demo)$/,
-  "Daily work": /^(ok|static|types|static-page|imports|audit|unit|test|coverage|deno)$/,
+  "Daily work": /^(ok|static|types|static-page|imports|audit|outdated|unit|test|coverage|deno)$/,
   "Generated files": /^(commands|manual-index|reference|screenshots|gallery)$/,
   "Packages": /^(package|deb|bundle)$/,
   "Examples": /^(example|meter)$/,
