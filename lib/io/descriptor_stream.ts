@@ -2,7 +2,7 @@ import { Socket } from "node:net";
 
 const BUFFER_BYTES = 64 * 1024;
 
-/** A socket that this process has only by its number, such as an inherited one, as a `Duplex` of 9p/. It needs no permission. */
+/** A socket that this process has only by its number, such as an inherited one, as a `Duplex` of 9p/. Making one needs the permission for FFI. */
 export class DescriptorStream {
   readonly #socket: Socket;
   /** The socket reads into this. By itself, it would allocate a buffer for each read. */

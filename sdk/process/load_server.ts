@@ -1,6 +1,5 @@
-import { Client, type FileServer, NineError, Tree } from "../../9p/mod.ts";
-import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
-import { type BuiltInContext, FD, type Load, type Report } from "../control/mod.ts";
+import { Client, type Duplex, type FileServer, NineError, Tree } from "../../9p/mod.ts";
+import type { BuiltInContext, Load, Report } from "../control/mod.ts";
 import type { Context, ServerModule } from "../mod.ts";
 import { notingPath, notingPaths } from "./tree_errors.ts";
 import { errorReporter } from "./error_reporter.ts";
@@ -27,10 +26,11 @@ export async function loadModule(order: Load): Promise<Loaded> {
 /** Calls the module's default export, if that is a function. */
 export async function makeServer(
   { order, module }: Loaded,
+  treeStream: Duplex,
   send: (report: Report) => void,
 ): Promise<FileServer> {
   const server = typeof module.default !== "function" ? module.default : checkServer(
-    await module.default(contextOf(order, send)),
+    await module.default(contextOf(order, treeStream, send)),
     "The result of the module's default function",
   );
   keepTemporaryFiles(server, order.stateFolder);
@@ -51,11 +51,12 @@ function checkServer(server: FileServer | undefined, subject: string): FileServe
 
 function contextOf(
   { name, stateFolder, owner, secrets, options }: Load,
+  treeStream: Duplex,
   send: (report: Report) => void,
 ): Context & BuiltInContext {
   let tree: Promise<Tree> | undefined;
   async function connect(): Promise<Tree> {
-    const client = await Client.start(new DescriptorStream(FD.tree));
+    const client = await Client.start(treeStream);
     client.askForReasons();
     return notingPaths(await notingPath("/", Tree.attach(client, { uname: `srv:${name}` })));
   }

@@ -9,8 +9,9 @@ import { serve, type Served } from "./serve.ts";
 import { keepHeapTrimmed } from "./keep_heap_trimmed.ts";
 
 const channel = new ControlChannel<Order, Report>(new DescriptorStream(FD.control), (json) => json as Order);
-// Before the module is loaded, which may end the permission for FFI.
+// Before the module is loaded, which may end the permission for FFI. Mapping pages and adopting a socket need that.
 const duplex = Object.assign(new DescriptorStream(FD.served), { pages: mapPages(FD.pages) });
+const treeStream = new DescriptorStream(FD.tree);
 let loading: Promise<Loaded> | undefined;
 let served: Served | undefined;
 let handOver: typeof import("./hand_over.ts") | undefined;
@@ -39,7 +40,7 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
       // A failure to load is reported once, by `load`.
       const loaded = await loading!.catch(() => undefined);
       if (loaded === undefined) return;
-      const server = await makeServer(loaded, (report) => void channel.send(report));
+      const server = await makeServer(loaded, treeStream, (report) => void channel.send(report));
       served = serve(loaded, server, duplex);
       return await channel.send({ kind: "serving" });
     }
