@@ -1,6 +1,6 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
-import process from "node:process";
 import { NineError } from "../9p/mod.ts";
+import { openSqlite } from "../lib/sqlite.ts";
 
 const SQLITE_BUSY = 5;
 const SQLITE_FULL = 13;
@@ -27,8 +27,7 @@ export class Database implements Disposable {
 
   /** `migrations` are SQL scripts. Each runs once in the life of the file, so a new version only appends to them. */
   constructor(readonly path: string, migrations: readonly string[]) {
-    // Not imported, so that servers without a database do not load SQLite.
-    this.#db = new (process.getBuiltinModule("node:sqlite").DatabaseSync)(path);
+    this.#db = openSqlite(path);
     try {
       this.#db.exec(`PRAGMA busy_timeout = ${LOCK_WAIT_MS}; PRAGMA locking_mode = EXCLUSIVE`);
       // A server may not write to /tmp.

@@ -1,6 +1,7 @@
 /** Sessions and their changes, in a database that the node and all `lux9 mcp` processes of a home share. */
 import { join } from "node:path";
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { NineError, type Scope } from "../../9p/mod.ts";
 import { diskFull, roomAt } from "../../state/disk/mod.ts";
 
@@ -68,7 +69,7 @@ export class Journal implements Disposable {
 
   constructor(home: string, readonly bytesPerUserMax = BYTES_PER_USER_MAX) {
     Deno.mkdirSync(join(home, "mcp"), { recursive: true, mode: 0o700 });
-    this.#db = new DatabaseSync(join(home, "mcp", "sessions.sqlite"));
+    this.#db = openSqlite(join(home, "mcp", "sessions.sqlite"));
     this.#home = home;
     this.#db.exec("PRAGMA busy_timeout = 5000");
     // Setting this writes even where it is set, which a full disk refuses.

@@ -1,6 +1,7 @@
 /** ownCloud's checksums, which rclone and sync apps compare. */
 import { createHash } from "node:crypto";
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { type Files, isRacyTag, type OpenFile } from "../client/files/mod.ts";
 import { Slots } from "../../lib/async/slots.ts";
 import { HttpError } from "../http/mod.ts";
@@ -69,7 +70,7 @@ export class Checksums {
   /** Without the database, as on a full disk, checksums are computed each time. */
   #try<T>(use: (db: DatabaseSync) => T): T | undefined {
     try {
-      if (!this.#db) (this.#db = new DatabaseSync(this.file)).exec(SCHEMA);
+      if (!this.#db) (this.#db = openSqlite(this.file)).exec(SCHEMA);
       return use(this.#db);
     } catch {
       this.#db?.close();

@@ -134,7 +134,8 @@ export async function launchOf(
     load: {
       kind: "load",
       name,
-      stateFolder: state,
+      // Deno opens no SQLite database through a symlink.
+      stateFolder: await Deno.realPath(state),
       secrets,
       keepsFfi: isTrusted,
       allowsAll,

@@ -1,4 +1,5 @@
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { folded, forTokenizer, nameWords, type Term } from "./terms.ts";
 import { asTyped, bothReadings } from "./typesetting.ts";
@@ -89,7 +90,7 @@ export class SearchIndex {
   readonly #statements = new Map<string, StatementSync>();
 
   constructor(path: string) {
-    this.#db = new DatabaseSync(path);
+    this.#db = openSqlite(path);
     // Deno's `exec` throws errors without SQLite's code, by which damage is known.
     for (const pragma of PRAGMAS) this.#db.prepare(`PRAGMA ${pragma}`).get();
     const format = this.#sql("PRAGMA user_version").get()!.user_version;

@@ -1,4 +1,4 @@
-import { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { chunkIds, ID_BYTES, type IdOf, Packs } from "../chunks/mod.ts";
 import { realDisk } from "../disk/mod.ts";
 import { DATABASE, PACKS } from "../guard/mod.ts";
@@ -26,7 +26,7 @@ export class ContentsCheck implements Disposable {
 
   constructor(folder: string) {
     this.#packs = new Packs(realDisk(folder), PACKS);
-    using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+    using db = openSqlite(`${folder}/${DATABASE}`, { readOnly: true });
     const { count } = db.prepare("SELECT count(*) AS count FROM chunk").get() as { count: number };
     this.#idOf = chunkIds(metaOf(db, "key") as Uint8Array);
     this.#ids = new Uint8Array(count * ID_BYTES);

@@ -1,4 +1,5 @@
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { ChunkReader, decodeDescriptor, Packs } from "../chunks/mod.ts";
 import { type Disk, readingDisk } from "../disk/mod.ts";
 import { DATABASE, PACKS } from "../guard/mod.ts";
@@ -44,13 +45,13 @@ export interface LackingFiles {
 
 /** For a volume that is not open. */
 export function lackingIn(folder: string, namedMax: number = NAMED_MAX): LackingFiles {
-  using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+  using db = openSqlite(`${folder}/${DATABASE}`, { readOnly: true });
   return lackingFiles(db, readingDisk(folder), namedMax);
 }
 
 /** How many files a closed volume has, without directories, and their total size. */
 export function fileTotalsIn(folder: string): { files: number; fileBytes: number } {
-  using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+  using db = openSqlite(`${folder}/${DATABASE}`, { readOnly: true });
   const totals = { files: 0, fileBytes: 0 };
   for (const { mode, nlink, size } of nodesIn(db)) {
     if (nlink === 0 || (mode & S.IFMT) === S.IFDIR) continue;

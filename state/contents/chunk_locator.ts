@@ -1,4 +1,5 @@
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { killPoint } from "../../lib/supervisor/mod.ts";
 import { ignoreErrnoSync } from "../../os/mod.ts";
 import { type ChunkReader, decodeDescriptor, type Descriptor } from "../chunks/mod.ts";
@@ -42,7 +43,7 @@ export interface ChunkLocatorOptions {
  */
 export class ChunkLocator implements Disposable {
   readonly #options: ChunkLocatorOptions;
-  readonly #table = new DatabaseSync("");
+  readonly #table = openSqlite("");
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
   /** The record up to which files have been entered. */
   #seq = -1;

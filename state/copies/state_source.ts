@@ -1,4 +1,5 @@
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { Packs } from "../chunks/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { realDisk } from "../disk/mod.ts";
@@ -51,7 +52,7 @@ export class StateSource implements Disposable {
   constructor(folder: string, readChunk: (id: Uint8Array) => Uint8Array | undefined = () => undefined) {
     this.#readChunk = readChunk;
     this.#folder = folder;
-    this.#db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+    this.#db = openSqlite(`${folder}/${DATABASE}`, { readOnly: true });
     // The first read fixes the transaction's snapshot.
     this.#db.exec("BEGIN; SELECT count(*) FROM meta");
   }

@@ -1,4 +1,5 @@
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { ignoreErrnoSync, NineError } from "../../os/mod.ts";
 import { chunkIds, type ChunkLocation, type IdOf, isExternal } from "../chunks/mod.ts";
 import { DATABASE } from "../guard/mod.ts";
@@ -60,7 +61,7 @@ export class ExternalReaderOfVolume implements Disposable {
   readonly #reader: ExternalReader;
 
   constructor(volume: string) {
-    const db = this.#db = new DatabaseSync(`${volume}/${DATABASE}`, { readOnly: true });
+    const db = this.#db = openSqlite(`${volume}/${DATABASE}`, { readOnly: true });
     using undone = new DisposableStack();
     undone.defer(() => db.close());
     db.exec("PRAGMA busy_timeout = 10000");

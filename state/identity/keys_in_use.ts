@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { DATABASE } from "../guard/mod.ts";
 import { metaOf } from "../store/mod.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
@@ -25,7 +25,7 @@ export function isKeyInUse({ folder, volume, secret }: Signing): boolean {
     // Skip unfinished clones, whose key is not decided yet.
     if (name.startsWith(".") || name === basename(folder) || !existsSync(path)) return false;
     try {
-      using db = new DatabaseSync(path, { readOnly: true });
+      using db = openSqlite(path, { readOnly: true });
       const other = metaOf(db, "secret");
       return metaOf(db, "volume") === volume && other instanceof Uint8Array &&
         Buffer.compare(other, secret) === 0;

@@ -1,4 +1,5 @@
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { NineError } from "../../os/mod.ts";
 import { ChangeReader, type Span } from "./history/change_reader.ts";
 import { type RecordAuthor, recordAuthors } from "./history/record_authors.ts";
@@ -49,7 +50,7 @@ export class IndexReader implements Disposable {
   applied = 0;
 
   constructor(path: string) {
-    const db = this.#db = new DatabaseSync(path, { readOnly: true });
+    const db = this.#db = openSqlite(path, { readOnly: true });
     using undone = new DisposableStack();
     undone.defer(() => db.close());
     // No mmap: a bad sector or a truncated file would kill the node with SIGBUS, where a read only fails.

@@ -1,4 +1,5 @@
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { NineError } from "../../os/mod.ts";
 import { RecordTimes } from "./history/record_times.ts";
 import { run, transaction } from "./queries.ts";
@@ -197,7 +198,7 @@ const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
  * Opens the database for writing, and migrates it to the format in use. Throws EINVAL for a newer format.
  */
 export function openDatabase(path: string): DatabaseSync {
-  const db = new DatabaseSync(path);
+  const db = openSqlite(path);
   try {
     // Locking is not EXCLUSIVE, because the main isolate reads through its own connection. Commits reach the
     // kernel, and are synced before the operation log drops their operations. Incremental vacuum lets the

@@ -1,7 +1,8 @@
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
+import { openSqlite } from "../../lib/sqlite.ts";
 import { readingDisk } from "../disk/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { DATABASE, DATABASE_LOG, readWal } from "../guard/mod.ts";
@@ -54,7 +55,7 @@ function openImmutable(folder: string, before: string): DatabaseRead {
 }
 
 function opened(path: string | URL): Omit<DatabaseRead, "isTorn"> {
-  const db = new DatabaseSync(path, { readOnly: true });
+  const db = openSqlite(path, { readOnly: true });
   try {
     // SQLite reads the file only at the first statement.
     db.prepare("PRAGMA schema_version").get();

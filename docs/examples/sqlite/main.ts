@@ -1,5 +1,5 @@
 /** An SQLite database as files: each row is a JSON document, and tables and saved queries are CSV. See README.md. */
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { type Context, files, type FileServer, folder, type Items, NineError } from "lux9";
 import { queries } from "./queries.ts";
@@ -13,8 +13,8 @@ export default function sqlite({ options: { file }, stateFolder }: Context): Fil
       "Name an existing database with --option file=/FOLDER/NAME, and grant --write /FOLDER",
     );
   }
-  // Not the class Database of "lux9", which would lock other programs out.
-  const db = new DatabaseSync(file);
+  // Not the class Database of "lux9", which would lock other programs out. Deno follows no symlink to a database.
+  const db = new DatabaseSync(realpathSync(file));
   db.exec("PRAGMA busy_timeout = 2000; PRAGMA foreign_keys = ON; PRAGMA temp_store = MEMORY");
   const schema = () => select(db, "SELECT type, name, sql FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*'");
 

@@ -1,4 +1,5 @@
 /** A conflict or a past version may have half of a transaction without its journal. SQLite's own check finds most of these. */
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { writeFile } from "node:fs/promises";
 import { pieces, remoteSide, type Tree } from "../../../9p/mod.ts";
 import { ignoreErrno, reasonOf } from "../../../os/mod.ts";
@@ -57,8 +58,7 @@ async function checkCopy(tree: Tree, database: DatabaseFiles): Promise<string> {
   }
   if (!await isUnchanged(database)) throw new Error("A program is writing it");
   if (database.files.has("-journal")) await checkNoSuperJournal(`${copy}-journal`);
-  const { DatabaseSync } = await import("node:sqlite");
-  using db = new DatabaseSync(copy);
+  using db = openSqlite(copy);
   db.prepare("PRAGMA trusted_schema = OFF").run();
   return String(db.prepare("PRAGMA integrity_check(1)").get()!.integrity_check);
 }

@@ -1,4 +1,5 @@
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { S } from "../../../9p/qid.ts";
 import {
   CHUNK_MAX,
@@ -60,7 +61,7 @@ export class ReplicaTree implements Disposable {
   readonly author: string;
 
   constructor(folder: string) {
-    const db = this.#db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+    const db = this.#db = openSqlite(`${folder}/${DATABASE}`, { readOnly: true });
     using undone = new DisposableStack();
     undone.defer(() => db.close());
     db.exec("PRAGMA busy_timeout = 10000; BEGIN");

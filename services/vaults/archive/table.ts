@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync } from "node:fs";
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { crc32 } from "node:zlib";
 import { NineError } from "../../../os/mod.ts";
 import { FixedPacker } from "../../../state/operation/mod.ts";
@@ -39,7 +40,7 @@ export class ArchiveTable implements Disposable {
   /** Without a folder it is in memory. */
   constructor(readonly folder?: string) {
     if (folder !== undefined) mkdirSync(folder, { recursive: true, mode: 0o700 });
-    this.#db = new DatabaseSync(folder === undefined ? ":memory:" : `${folder}/${FILE}`);
+    this.#db = openSqlite(folder === undefined ? ":memory:" : `${folder}/${FILE}`);
     try {
       this.#db.exec(SCHEMA);
       this.#sql = statementsOf(this.#db, SQL);

@@ -1,4 +1,5 @@
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { NineError } from "../../../os/mod.ts";
 import { statementsOf, transaction } from "../../../state/store/mod.ts";
@@ -23,7 +24,7 @@ export class NameIndex implements Disposable {
 
   /** Without a folder it is in memory. */
   constructor(folder?: string) {
-    this.#db = new DatabaseSync(folder === undefined ? ":memory:" : `${folder}/names.sqlite`);
+    this.#db = openSqlite(folder === undefined ? ":memory:" : `${folder}/names.sqlite`);
     try {
       this.#db.exec(SCHEMA);
       this.#sql = statementsOf(this.#db, SQL);

@@ -1,4 +1,4 @@
-import { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { chunkIds, decodeDescriptor, type IdOf, isSameId } from "../../../state/chunks/mod.ts";
 import type { LackingFiles } from "../../../state/clone/mod.ts";
 import { IndexWriter, metaOf, nodesIn } from "../../../state/store/mod.ts";
@@ -17,7 +17,7 @@ export async function checkContents(
   readsAll: boolean,
   checked: ReadonlySet<string>,
 ): Promise<{ bytes: number; lacking: LackingFiles }> {
-  using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+  using db = openSqlite(`${folder}/${DATABASE}`, { readOnly: true });
   const chunks = await vault.chunks();
   const idOf = chunkIds(metaOf(db, "key") as Uint8Array);
   if (readsAll) await verifyPacks(vault, idOf, checked);

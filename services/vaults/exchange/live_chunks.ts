@@ -1,5 +1,6 @@
 import { mkdirSync, rmSync } from "node:fs";
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { PACK_BYTES } from "../../../state/chunks/mod.ts";
 import { CLONED, EXCHANGED_COLUMNS } from "../../../state/copies/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
@@ -34,7 +35,7 @@ export class LiveChunks implements Disposable {
 
   constructor(work: string | undefined) {
     this.#path = work && scratchIn(work);
-    this.#db = new DatabaseSync(this.#path ?? ":memory:");
+    this.#db = openSqlite(this.#path ?? ":memory:");
     this.#db.exec(SCHEMA);
     this.#sql = statementsOf(this.#db, SQL);
   }

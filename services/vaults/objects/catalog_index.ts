@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { mkdirSync, rmSync } from "node:fs";
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { crc32 } from "node:zlib";
 import { statementsOf, transaction } from "../../../state/store/mod.ts";
 import type { Pack } from "../format/mod.ts";
@@ -61,7 +62,7 @@ export class CatalogIndex implements Disposable {
   /** Without a folder it is in memory. */
   constructor(readonly folder?: string) {
     if (folder !== undefined) mkdirSync(folder, { recursive: true, mode: 0o700 });
-    this.#db = new DatabaseSync(folder === undefined ? ":memory:" : `${folder}/${FILE}`);
+    this.#db = openSqlite(folder === undefined ? ":memory:" : `${folder}/${FILE}`);
     try {
       this.#db.exec(SCHEMA);
     } catch (thrown) {

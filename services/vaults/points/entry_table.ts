@@ -1,4 +1,5 @@
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { statementsOf } from "../../../state/store/mod.ts";
 import type { Entries } from "../archive/parts.ts";
 
@@ -11,7 +12,7 @@ export class EntryTable implements Entries, Disposable {
 
   /** `folder` is private and empty. */
   constructor(folder: string) {
-    this.#db = new DatabaseSync(`${folder}/entries.sqlite`);
+    this.#db = openSqlite(`${folder}/entries.sqlite`);
     this.#db.exec(SCHEMA);
     this.#sql = statementsOf(this.#db, SQL);
   }

@@ -1,4 +1,4 @@
-import { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { formatInUse, formatOf, THIN_FORMAT } from "../schema.ts";
 import { metaOf } from "../queries.ts";
 
@@ -14,7 +14,7 @@ export interface DatabaseState {
 
 /** Reads those facts. Undefined if the database has another format, or its creation was interrupted. */
 export function databaseStateOf(path: string): DatabaseState | undefined {
-  using db = new DatabaseSync(path, { readOnly: true });
+  using db = openSqlite(path, { readOnly: true });
   if (![formatInUse(), THIN_FORMAT].includes(formatOf(db))) return undefined;
   const { applied, place, isAnyLeft } = db.prepare(SQL).get() as Record<string, number | string | null>;
   if (typeof applied !== "number" || typeof place !== "string") return undefined;
@@ -23,7 +23,7 @@ export function databaseStateOf(path: string): DatabaseState | undefined {
 
 /** The volume id in a database of any format. Undefined if its creation was interrupted. */
 export function volumeIdIn(path: string): string | undefined {
-  using db = new DatabaseSync(path, { readOnly: true });
+  using db = openSqlite(path, { readOnly: true });
   const value = metaOf(db, "volume");
   return typeof value === "string" ? value : undefined;
 }

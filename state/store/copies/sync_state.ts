@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../../lib/sqlite.ts";
 import { PURGED } from "../absent_rows.ts";
 import { metaOf } from "../queries.ts";
 
@@ -20,7 +21,7 @@ export interface SyncState {
 
 /** Reads the summary from a database that has no writer. */
 export function syncStateIn(path: string): SyncState {
-  using db = new DatabaseSync(path, { readOnly: true });
+  using db = openSqlite(path, { readOnly: true });
   const incarnation = metaOf(db, "incarnation") as Uint8Array;
   const told = db.prepare("SELECT heard FROM statement WHERE author = ? AND slot = 0").get(incarnation);
   return {

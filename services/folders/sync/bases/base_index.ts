@@ -1,4 +1,5 @@
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../../../lib/sqlite.ts";
 import { killPoint } from "../../../../lib/supervisor/mod.ts";
 import { BLOCK_BYTES, childOf, split } from "../entry.ts";
 import type { GrowingAt, Kind, Replaced, Side } from "../types.ts";
@@ -85,7 +86,7 @@ export class BaseIndex implements Disposable {
 
   /** `onChange` is called when the base of a large file at or below a path may have changed. */
   constructor(readonly file: string, readonly onChange: (path: string) => void = () => {}) {
-    this.#db = new DatabaseSync(file);
+    this.#db = openSqlite(file);
     try {
       // Errors of `exec` have no `errcode`.
       for (const sql of SCHEMA.split(";")) this.#db.prepare(sql).all();

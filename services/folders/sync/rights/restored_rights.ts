@@ -3,7 +3,8 @@
  * which no other node can write, and a folder applies them when it first writes those files.
  */
 import { rmSync } from "node:fs";
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { openSqlite } from "../../../../lib/sqlite.ts";
 import { S } from "../../../../9p/qid.ts";
 import {
   type FileRights,
@@ -29,7 +30,7 @@ export class RestoredRightsWriter implements Disposable {
 
   constructor(volumeFolder: string) {
     for (const end of ["", "-journal"]) rmSync(`${volumeFolder}/${FILE}${end}`, { force: true });
-    this.#db = new DatabaseSync(`${volumeFolder}/${FILE}`);
+    this.#db = openSqlite(`${volumeFolder}/${FILE}`);
     this.#db.exec(
       "CREATE TABLE rights(path TEXT PRIMARY KEY, mtimeSec REAL, json TEXT) WITHOUT ROWID; BEGIN",
     );
@@ -70,7 +71,7 @@ export class RestoredRights {
   open(location: VolumeLocation | undefined): void {
     this.close();
     if (location === undefined || !isPresent(`${location.volumeFolder}/${FILE}`)) return;
-    const db = new DatabaseSync(`${location.volumeFolder}/${FILE}`, { readOnly: true });
+    const db = openSqlite(`${location.volumeFolder}/${FILE}`, { readOnly: true });
     this.#source = { db, top: location.top };
   }
 
@@ -111,7 +112,7 @@ export class RestoredRights {
     if ((rights.mode & S.IFMT) !== TYPES[inTree.kind]) return;
     if (
       setRights(file, { ...rights, mode: rights.mode & (~0o777 | modeAfterChange(rights, inTree.mode)) }) !==
-        "all"
+      "all"
     ) {
       this.#incomplete++;
     }

@@ -3,7 +3,8 @@
  * no checkpoint and no restore point, like those of an interrupted first upload. The checkpoint after the scan uploads
  * whatever was left out here, and drops the packs that it does not need.
  */
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
+import { openSqlite } from "../../../../lib/sqlite.ts";
 import { pause } from "../../../../lib/async/pause.ts";
 import { CHUNK_MAX, chunkIds, Packs } from "../../../../state/chunks/mod.ts";
 import { readingDisk } from "../../../../state/disk/mod.ts";
@@ -42,7 +43,7 @@ function isPlainFirstUpload(state: UpdateState, { head }: OpenVault): boolean {
 }
 
 async function uploadFinishedPacks(folder: string, vault: OpenVault, scanEnded: AbortSignal): Promise<void> {
-  using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+  using db = openSqlite(`${folder}/${DATABASE}`, { readOnly: true });
   db.exec("PRAGMA busy_timeout = 10000");
   const idOf = chunkIds(metaOf(db, "key") as Uint8Array);
   const scratch = new Uint8Array(CHUNK_MAX);
