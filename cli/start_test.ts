@@ -1,4 +1,4 @@
-/** What short commands must not load. `./lux9 task bench-start` measures their start. */
+/** What short commands must not load. `./lux9 task bench start` measures their start. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { served } from "../9p/client/testing/served.ts";
@@ -32,8 +32,7 @@ const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
 
 /** Deno loads these at their first use, in 5 to 20 ms each. The preloaded script reports a use on the standard error. */
 const LAZY_GLOBALS = ["process", "Buffer", "setTimeout", "clearTimeout", "setInterval", "clearInterval"];
-const trapsFor = (names: readonly string[]) =>
-  `for (const name of ${JSON.stringify(names)}) {
+const trapsFor = (names: readonly string[]) => `for (const name of ${JSON.stringify(names)}) {
   Object.defineProperty(globalThis, name, { get() { console.error(new Error(name + " is slow to load").stack); Deno.exit(1); } });
 }`;
 

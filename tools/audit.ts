@@ -1,4 +1,4 @@
-/** `./lux9 task audit` checks the pinned npm packages against npm's advisories. Without an answer, it is a named skip. */
+/** `./lux9 task suite audit` checks the pinned npm packages against npm's advisories. Without an answer, it is a named skip. */
 import { PROGRAM_ROOT } from "../os/mod.ts";
 
 for (const lock of ["deno.lock", "translators/sdk/script/polyfills.lock"]) {

@@ -1,4 +1,4 @@
-/** Which folder may import which. `./lux9 task imports` checks this, and refuses cycles between sibling folders. */
+/** Which folder may import which. `./lux9 task static imports` checks this, and refuses cycles between sibling folders. */
 
 /** A top folder imports only those before it. */
 export const ORDER: readonly string[] =

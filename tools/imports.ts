@@ -1,5 +1,5 @@
 /**
- * Checks that imports point one way, as import_rules.ts says: `deno task imports`.
+ * Checks that imports point one way, as import_rules.ts says: `deno task static imports`.
  *
  * Deno itself reads the imports (`deno info`), so types, re-exports and dynamic imports count like any other.
  */

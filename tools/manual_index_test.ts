@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { ManualIndex } from "../faces/ask/mod.ts";
 import { manualIndex } from "./manual_index.ts";
 
-const ADVICE = "run ./lux9 task manual-index";
+const ADVICE = "run ./lux9 task generate manual-index";
 
 Deno.test("the index of ask names nothing that is gone, and has nine tenths of today's terms", async () => {
   const stored: ManualIndex = JSON.parse(

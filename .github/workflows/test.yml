@@ -1,4 +1,4 @@
-# Runs .ci/run: the short tier for each change, and everything nightly. See docs/design/testing.md.
+# Runs .ci/run: its fixed set for each change, and everything nightly. See docs/design/testing.md.
 name: Test
 
 on:
@@ -17,15 +17,27 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  plan:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    outputs:
+      parts: ${{ steps.list.outputs.parts || '["ci"]' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        run: echo "parts=[$(./lux9 test --all --list | sed -n 's/^Part \([0-9]*\):.*/\1/p' | paste -sd,)]" >>"$GITHUB_OUTPUT"
+
   test:
+    needs: plan
     strategy:
       fail-fast: false
       matrix:
-        part: >-
-          ${{ (github.event_name == 'push' || github.event_name == 'pull_request')
-          && fromJSON('["short"]') || fromJSON('["1/4", "2/4", "3/4", "4/4"]') }}
-    # .ci/run stops after 25 or 185 minutes, and names the jobs that were still running.
-    timeout-minutes: ${{ matrix.part == 'short' && 35 || 200 }}
+        part: ${{ fromJSON(needs.plan.outputs.parts) }}
+    # Longer than the limits of single jobs, at which .ci/run names the job that hangs.
+    timeout-minutes: 120
     runs-on: ubuntu-24.04
     container:
       # Debian, because tests boot its kernel packages and drive its Chromium. This image also has git and cargo.
@@ -57,9 +69,9 @@ jobs:
         run: echo 0 >/proc/sys/kernel/apparmor_restrict_unprivileged_userns
       - name: Give the checkout and the home to root, as git and pip require
         run: chown -R root:root . "$HOME"
-      - if: matrix.part == 'short'
+      - if: matrix.part == 'ci'
         run: .ci/run
-      - if: matrix.part != 'short'
+      - if: matrix.part != 'ci'
         run: .ci/run --all --part ${{ matrix.part }}
 
   # Advisories appear without any change here, so they must not fail a pull request.
@@ -71,4 +83,4 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: ./lux9 task audit
+      - run: ./lux9 task suite audit

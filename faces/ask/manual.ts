@@ -1,4 +1,4 @@
-/** Matches requests against the help and the manual, by the index that `./lux9 task manual-index` writes. */
+/** Matches requests against the help and the manual, by the index that `./lux9 task generate manual-index` writes. */
 import { phrasesIn } from "./language/concepts.ts";
 import { FILLERS, stemOf, wordsOf } from "./language/words.ts";
 import stored from "./manual_index.json" with { type: "json" };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 import { Random } from "../../tests/fuzz/random.ts";
 import { BACK_OFF, type Event, INITIAL, lastErrorOf, STABLE_MS, type State, step, STOP_MS } from "./step.ts";
 
@@ -81,20 +81,21 @@ Deno.test("step: keeps its invariants in random histories, and recovers when the
         if (kind === "pass") child.pass(random.pick([1, 100, 1000, 10_000]));
         else if (kind !== "ready" && kind !== "crash" && kind !== "exit") child.send({ kind });
         else if (!child.isAlive || kind === "ready" && child.isReady) continue;
-        else {child.send(
+        else {
+          child.send(
             kind === "ready" ? { kind } : { kind: "exited", reason: kind === "crash" ? "fault" : undefined },
-          );}
+          );
+        }
       }
       if (child.signal) child.send({ kind: "exited" });
       child.send({ kind: child.isStopped ? "start" : "need" });
       child.pass(BACK_OFF.lastMs);
       if (!child.isReady) child.send({ kind: "ready" });
       child.pass(STABLE_MS);
-      assert.deepEqual([child.state.phase.name, child.state.failures, lastErrorOf(child.state)], [
-        "running",
-        0,
-        undefined,
-      ]);
+      assert.deepEqual(
+        [child.state.phase.name, child.state.failures, lastErrorOf(child.state)],
+        ["running", 0, undefined],
+      );
       assert.equal(child.state.deadlineMs, undefined, "a healthy child needs no timer");
     } catch (cause) {
       throw new Error(`Seed ${seed}: ${child.log.slice(-5).join(" | ")}`, { cause });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 import { Random } from "../../tests/fuzz/random.ts";
 import { type Event, INITIAL, step } from "./step.ts";
 import {
@@ -219,11 +219,10 @@ Deno.test("swapStep: with step, keeps its invariants in random histories, and re
       finish(server);
       server.pass(PROBATION_MS);
       server.write();
-      assert.deepEqual([server.isServing, server.answers.at(-1), server.notes.at(-1)], [
-        true,
-        undefined,
-        "passed",
-      ]);
+      assert.deepEqual(
+        [server.isServing, server.answers.at(-1), server.notes.at(-1)],
+        [true, undefined, "passed"],
+      );
       assert.equal(swapDeadlineMs(server.swaps), Infinity, "a settled server needs no timer");
       for (const note of server.notes) seen.add(note);
     } catch (cause) {

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { encode } from "cborg";
 import * as fc from "fast-check";
 import { NineError } from "../../9p/mod.ts";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { meet, Node, signerNamed, textOf } from "./testing/fixture.ts";
 import { NUMBER_MAX, OPERATION_BYTES_MAX, signOperation } from "./encoding.ts";

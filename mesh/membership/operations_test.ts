@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 import { meet, Node, PAPER, textOf } from "./testing/fixture.ts";
 
 Deno.test("Operations: three nodes join by invitations and converge", () => {

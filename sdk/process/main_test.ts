@@ -1,3 +1,4 @@
+// The quick tier's round trip through a server in its own process.
 import assert from "node:assert/strict";
 import { readErrors } from "../../faces/client/control/mod.ts";
 import { hostingNode } from "../../services/hosting/testing/hosting.ts";

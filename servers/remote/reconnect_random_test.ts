@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Errno, errnoOf, O, type RemoteFile, S, type Tree } from "../../9p/mod.ts";
 import { type Random, seeded } from "../../state/disk/mod.ts";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 import { type Act, chain } from "./testing/chain.ts";
 
 const NAMES = ["a", "b", "c", "dir/a", "dir/b"];

@@ -1,3 +1,4 @@
+// The quick tier's round trip through a volume.
 import assert from "node:assert/strict";
 import { O } from "../../9p/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";

@@ -6,7 +6,7 @@ import { newsFrom } from "../../state/testing/folder_exchange.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
 import { type Child, children } from "../../lib/supervisor/mod.ts";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 import { until } from "../../tests/support/slowness.ts";
 import {
   call,

@@ -1,4 +1,5 @@
 /** The one test of a whole backup and restore among the light tests. Keep it short. */
+// The quick tier's round trip through a backup and its restore.
 import assert from "node:assert/strict";
 import { noise } from "../../tests/support/noise.ts";
 import { World } from "./exchange/testing/vaults.ts";

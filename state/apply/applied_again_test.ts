@@ -14,7 +14,7 @@ import { DATABASE, VolumeStore } from "../volume/mod.ts";
 import { durableOf, takeBack } from "../testing/rolled_back_database.ts";
 import { VolumeWriter } from "../worker/volume_writer.ts";
 import { verify } from "../worker/mod.ts";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 
 const ROOT_INO = 1;
 const STEPS = 250;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 import type { DocId, Key, TreeDocument } from "../tree/mod.ts";
 import { automerge } from "./mod.ts";
 

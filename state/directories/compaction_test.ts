@@ -5,7 +5,7 @@ import { S } from "../../9p/mod.ts";
 import { IndexReader } from "../store/mod.ts";
 import { DATABASE, VolumeStore, type VolumeStoreOptions } from "../volume/mod.ts";
 import { verify } from "../worker/mod.ts";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 import { inFolder } from "../../tests/support/lux9_command.ts";
 
 const ROOT_INO = 1;

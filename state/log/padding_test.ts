@@ -3,7 +3,7 @@ import { seeded } from "../disk/mod.ts";
 import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { contents, fill, payloadOf } from "./testing/fixture.ts";
 import { Log, LogReader } from "./mod.ts";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 
 const FIRST = "log/0000000001";
 

@@ -4,7 +4,7 @@ import type { DiskFile } from "../disk/mod.ts";
 import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { contents, fill, payloadOf } from "./testing/fixture.ts";
 import { Log, type LogDamage, LogReader } from "./mod.ts";
-import { amount } from "../../tests/support/amount.ts";
+import { amount } from "../../tests/support/form.ts";
 
 /** For looking further: `LUX9_SEED=7 LUX9_RUNS=100000`. */
 const SEED = Number(Deno.env.get("LUX9_SEED") ?? 1);

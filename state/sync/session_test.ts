@@ -1,3 +1,4 @@
+// The quick tier's round trip through the state of two replicas.
 import { deepStrictEqual as assertEquals, ok as assert } from "node:assert/strict";
 import { NineError } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";

@@ -1,8 +1,8 @@
 /**
  * The long run of the simulation of replicas:
  *
- *     deno task simulate-copies --first 1 --count 100000
- *     deno task simulate-copies --first 4711 --count 1
+ *     deno task simulate copies --first 1 --count 100000
+ *     deno task simulate copies --first 4711 --count 1
  *
  * It prints its progress, so that a later run can resume. `--seconds N` stops it after that time, `--all`
  * continues after a failure, and `--on-demand` runs only schedules with an on-demand replica.

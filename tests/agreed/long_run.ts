@@ -1,7 +1,7 @@
 /**
  * Seeded schedules of 1 to 7 voters, then their histories through Porcupine.
  *
- *     deno task simulate-agreed [--first 1] [--count 100000] [--sparse]
+ *     deno task simulate agreed [--first 1] [--count 100000] [--sparse]
  */
 import { parseArgs } from "node:util";
 import { reasonOf } from "../../9p/mod.ts";

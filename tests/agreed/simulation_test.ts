@@ -1,3 +1,4 @@
+// The quick tier's round trip through GHOSTDAG and its finality.
 import assert from "node:assert/strict";
 import { runSchedule, runSparseSchedule } from "./schedule.ts";
 

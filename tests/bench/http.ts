@@ -29,7 +29,7 @@ await inFolder(async (folder) => {
   );
   const urls = { Lux9: `${rig.url}/api/v1/files/f`, nginx: nginx.url, rclone: rclone.url };
   const samples = await compare(urls, `Authorization: Bearer ${rig.token}`, files);
-  await publish("bench-http", samples.table("work"));
+  await publish("bench http", samples.table("work"));
 });
 
 async function compare(urls: Record<string, string>, header: string, files: string): Promise<Samples> {

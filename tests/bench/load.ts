@@ -1,5 +1,5 @@
 /**
- * Load on a whole node: `deno task soak [--operations N] [--minutes N] [--connections N] [--fids N] [--entries N]`.
+ * Load on a whole node: `deno task suite soak [--operations N] [--minutes N] [--connections N] [--fids N] [--entries N]`.
  *
  * 1,000 connections at once; 100,000 fids on one of them; a directory of 100,000 files listed completely while it
  * changes; 20 million mixed operations, for 10 minutes at least, with the growth of resident memory after warm-up in MB

@@ -38,5 +38,5 @@ await inFolder(async (top) => {
       }
     }
   }
-  await publish("bench-9p", samples.table("operations a second"));
+  await publish("bench 9p", samples.table("operations a second"));
 });

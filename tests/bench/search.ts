@@ -99,5 +99,5 @@ await inFolder(async (folder) => {
     `Their index takes ${numberText(index.bytes / 1e6)} MB, and ${
       numberText(builtSec)
     } s to build (one run).`;
-  await publish("bench-search", `${about}\n\n${samples.table("ms")}`);
+  await publish("bench search", `${about}\n\n${samples.table("ms")}`);
 });

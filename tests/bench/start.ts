@@ -46,7 +46,7 @@ await inFolder(async (folder) => {
       await untilIdle(node.pid);
     }
   }
-  await publish("bench-start", samples.table("command"));
+  await publish("bench start", samples.table("command"));
 });
 
 function measure(words: readonly string[]): [ms: number, peakMegabytes: number] {

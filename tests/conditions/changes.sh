@@ -1,4 +1,4 @@
-# The cases of changes_test.ts, for the shell of machine.sh. Loop devices are freed when their mounts end.
+# The cases of changes_slow_test.ts, for the shell of machine.sh. Loop devices are freed when their mounts end.
 set -x
 cd "$(mktemp -d "$PWD/case.XXXXXX")"
 mkdir home

@@ -1,8 +1,8 @@
 /**
  * Kills a node at random moments under a load, and compares what is there with what was answered.
  *
- *     deno task crash --count 500
- *     deno task crash --seed 42 --count 20
+ *     deno task suite crash --count 500
+ *     deno task suite crash --seed 42 --count 20
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";

@@ -1,9 +1,9 @@
 /**
  * Records a volume under a load and shows the store what a loss of power could have left of it at random moments.
  *
- *     deno task power-loss --count 2000
- *     deno task power-loss --seed 42 --count 100
- *     deno task power-loss --again FOLDER --step 1234 --seed 5
+ *     deno task suite power-loss --count 2000
+ *     deno task suite power-loss --seed 42 --count 100
+ *     deno task suite power-loss --again FOLDER --step 1234 --seed 5
  *
  * A run is recorded by strace, as real time has it, so a seed does not bring the same again. What failed is kept, and
  * `--again` shows one moment of it as often as wanted.

@@ -2,8 +2,8 @@
  * Damages the files of a volume one place at a time, and holds what the volume says then against what it said before: every answer
  * is right, or an error that names what is damaged.
  *
- *     deno task damage --count 2000
- *     deno task damage --seed 42 --count 20 --files index.sqlite
+ *     deno task suite damage --count 2000
+ *     deno task suite damage --seed 42 --count 20 --files index.sqlite
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";

@@ -1,4 +1,5 @@
 /** The one test of a whole synced folder among the light tests. Keep it short. */
+// The quick tier's round trip through a synced folder.
 import assert from "node:assert/strict";
 import { FolderNode, settle } from "./synced_folder.ts";
 

@@ -1,6 +1,6 @@
 /** Users work in plain folders on three real nodes, while nodes and Workers are killed and disks fill. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { amount } from "../support/amount.ts";
+import { amount } from "../support/form.ts";
 import { Random } from "../fuzz/random.ts";
 import { Lab } from "../mesh/lab.ts";
 import { Machine } from "../nemesis/machine.ts";

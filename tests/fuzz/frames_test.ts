@@ -1,5 +1,5 @@
 import { type FramesOptions, fuzzFrames } from "./frames.ts";
-import { amount } from "../support/amount.ts";
+import { amount } from "../support/form.ts";
 
 const RUNS: Pick<FramesOptions, "through" | "isLater" | "count">[] = [
   { through: "engine", isLater: false, count: amount(30_000, 120_000) },

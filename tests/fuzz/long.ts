@@ -34,7 +34,7 @@ const SEEDED_TESTS = [
   "state/chunks/cut_test.ts",
   "state/chunks/chunk_store_test.ts",
   "translators/wasi/hostile_test.ts",
-  "translators/gallery/native_test.ts",
+  "translators/gallery/native_slow_test.ts",
 ];
 const SEEDS = 20;
 

@@ -2,7 +2,7 @@ import { startHost } from "../conformance/subjects/host.ts";
 import { startLater, startMem } from "../conformance/subjects/mem.ts";
 import { startForgetfulVolume, startVolume } from "../conformance/subjects/volume.ts";
 import { fuzzModel } from "./model.ts";
-import { amount } from "../support/amount.ts";
+import { amount } from "../support/form.ts";
 
 const RUNS = [
   { name: "mem", start: startMem, count: amount(5000, 20_000) },

@@ -1,3 +1,4 @@
+// The quick tier's round trip through HTTP.
 import assert from "node:assert/strict";
 import { parseHttpListen } from "../../node/config/mod.ts";
 import { expect } from "./requests.ts";

@@ -1,4 +1,4 @@
-# The steps of systemd_test.ts, for the shell of debian_guest.sh.
+# The steps of systemd_vm_slow_test.ts, for the shell of debian_guest.sh.
 . "$CHECKOUT/tests/interop/flows/lib.sh"
 set -x
 

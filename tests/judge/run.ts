@@ -1,5 +1,5 @@
 /**
- * The judge of backups: `./lux9 task judge-backups`. It treats folders as real programs and users do. Whenever a command
+ * The judge of backups: `./lux9 task suite judge-backups`. It treats folders as real programs and users do. Whenever a command
  * reports success, it restores them with only the paper key, and compares the result with the disk.
  *
  * It imports nothing of Lux9, and sees only the output of commands and the disk. So it cannot share a mistake with
@@ -24,7 +24,7 @@ const ACTIONS = [...Object.keys(EDITS), ...Object.keys(EVENTS)];
 /** When the first process of these namespaces ends, the kernel ends the others and unmounts their disks. */
 const NAMESPACES = ["--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
-const USAGE = `Usage: ./lux9 task judge-backups [OPTION…]
+const USAGE = `Usage: ./lux9 task suite judge-backups [OPTION…]
   --seed N         the first seed (default: a random one)
   --count N        how many seeds (default: 1). Any 20 in a row have every event with each activity
   --jobs N         how many seeds run side by side (default: 5, or 1 with --verbose)

@@ -5,7 +5,7 @@ import { copyOwnLux9 } from "../../cli/machine/lux9_copy.ts";
 import { VERSION } from "../../cli/version.ts";
 import { exists, LAUNCHER } from "../../os/mod.ts";
 import { mustRun, which } from "../interop/command.ts";
-import { guestsLeftOut, processorArguments } from "../interop/guest/acceleration.ts";
+import { processorArguments } from "../interop/guest/acceleration.ts";
 import { cacheFolder } from "../interop/guest/cache.ts";
 import { kernelMissing } from "../interop/guest/kernel.ts";
 import type { LabNode } from "../mesh/lab.ts";
@@ -19,7 +19,7 @@ export async function boxMissing(...needed: string[]): Promise<string | undefine
   const lacking = [...needed, "mformat", "mke2fs"].find((name) =>
     !(name.startsWith("/") ? exists(name) : which(name))
   );
-  return lacking ? `needs ${lacking}` : guestsLeftOut() ?? await networkMissing() ?? await kernelMissing();
+  return lacking ? `needs ${lacking}` : await networkMissing() ?? await kernelMissing();
 }
 
 /** An image with the name box. It runs in the network namespace of its admin's node. */

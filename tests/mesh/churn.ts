@@ -1,7 +1,7 @@
 /**
  * A mesh in which something happens all the time: nodes write, join, leave, are revoked, killed and cut off.
  *
- *     deno task mesh-churn [--minutes 60] [--seed N]
+ *     deno task suite mesh-churn [--minutes 60] [--seed N]
  *
  * It prints what each node takes, and ends with 1 where the trees differ at the end, or where a node that was there all the
  * time has kept descriptors, or takes more memory with every minute.

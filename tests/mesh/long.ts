@@ -1,7 +1,7 @@
 /**
  * The long form of the tests with nodes on hosts of their own: partitions of a minute, 10,000 files.
  *
- *     deno task mesh-lab [WORD …]
+ *     deno task suite mesh-lab [WORD …]
  *
  * Without a word it runs all, else those in whose name one of the words is. It ends with 1 when one failed.
  */

@@ -1,4 +1,4 @@
-/** Host names in confined processes, against dnsmasq. commands_test.ts has the other users of names. */
+/** Host names in confined processes, against dnsmasq. commands_slow_test.ts has the other users of names. */
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";

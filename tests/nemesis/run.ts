@@ -1,4 +1,4 @@
-/** `deno task nemesis [--minutes 60] [--seed N] [--keep FOLDER] [--release COMMIT]`: see README.md. */
+/** `deno task suite nemesis [--minutes 60] [--seed N] [--keep FOLDER] [--release COMMIT]`: see README.md. */
 import { parseArgs } from "node:util";
 import { anySeed } from "../fuzz/random.ts";
 import { nemesisMissing, runNemesis } from "./nemesis.ts";

@@ -1,4 +1,4 @@
-/** `./lux9 task screenshots`: starts two nodes, and writes the manual's pictures of their web UI. */
+/** `./lux9 task generate screenshots`: starts two nodes, and writes the manual's pictures of their web UI. */
 import { fileURLToPath } from "node:url";
 import { findTool } from "../../cli/base/system_tools.ts";
 import { HttpRig } from "../http/rig.ts";

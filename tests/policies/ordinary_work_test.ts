@@ -1,3 +1,4 @@
+// The quick tier's round trip through a policy.
 import assert from "node:assert/strict";
 import { copy } from "../../faces/client/files/transfer.ts";
 import { write } from "../../faces/client/files/write.ts";

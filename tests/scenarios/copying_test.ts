@@ -1,4 +1,5 @@
 /** The commands that copy and move, between the tree and the machine whose folders it shows. */
+// The quick tier's round trip through a node and its commands.
 import assert from "node:assert/strict";
 import { rootCommand } from "../../cli/dispatch.ts";
 import { serveHere } from "../support/in_process.ts";

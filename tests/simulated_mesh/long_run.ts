@@ -1,8 +1,8 @@
 /**
  * The long form of the simulation of members and their copies:
  *
- *     deno task simulate-mesh --first 1 --count 100000
- *     deno task simulate-mesh --first 4711 --count 1
+ *     deno task simulate mesh --first 1 --count 100000
+ *     deno task simulate mesh --first 4711 --count 1
  *
  * The volume spreads in an overlay, whose degree goes by the seed; with `--held` each pair holds a stream.
  * It says how far it is, so that it can go on from there; with `--all` it goes on after a failure. With `--neglects rights` nobody looks at who may change the volume: that has to fail.

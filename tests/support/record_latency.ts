@@ -1,5 +1,5 @@
 /**
- * Passes a time to `./lux9 task bench-latency`, which runs the calling test for its load, and has the limit for `name`.
+ * Passes a time to `./lux9 task bench latency`, which runs the calling test for its load, and has the limit for `name`.
  * Does nothing in other runs, so that no test fails on a slow machine.
  */
 export function recordLatency(name: string, ms: number): void {

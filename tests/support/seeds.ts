@@ -1,7 +1,7 @@
-import { amount } from "./amount.ts";
+import { amount } from "./form.ts";
 
 /**
- * The seeds of a random test: `few` or `many` of them (amount.ts). The few are a fixed set. The many end early once they have used
+ * The seeds of a random test: `few` or `many` of them (form.ts). The few are a fixed set. The many end early once they have used
  * `budgetMs`. `LUX9_SEED` is the first, and `LUX9_SCHEDULES` a number of them that no time bounds.
  */
 export function* seeds(

@@ -60,12 +60,14 @@ export async function until(
   ms = 5000,
 ): Promise<number> {
   const started = performance.now();
-  while (!await holds()) {
+  for (let asked = started; !await holds(); asked = performance.now()) {
     const took = performance.now() - started;
     if (took > ms && took > ms * slowness()) {
       throw new Error(`Not within ${took.toFixed(0)} ms: ${typeof what === "string" ? what : what()}`);
     }
-    await new Promise((done) => setTimeout(done, 10));
+    // A check that runs a command would keep a core busy, and slow down what it waits for. So a long wait asks less often.
+    const checkMs = performance.now() - asked;
+    await new Promise((done) => setTimeout(done, Math.max(10, Math.min(4 * checkMs, took / 4))));
   }
   return performance.now() - started;
 }

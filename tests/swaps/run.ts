@@ -1,4 +1,4 @@
-/** `deno task soak-servers [--kills 1000] [--swaps 1000] [--seed N]` */
+/** `deno task suite soak-servers [--kills 1000] [--swaps 1000] [--seed N]` */
 import { parseArgs } from "node:util";
 import { anySeed } from "../fuzz/random.ts";
 import { runSoak } from "./soak.ts";

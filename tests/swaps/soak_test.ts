@@ -1,4 +1,4 @@
-import { amount } from "../support/amount.ts";
+import { amount } from "../support/form.ts";
 import { runSoak } from "./soak.ts";
 
 Deno.test("kills and swaps under load lose no write, and leak nothing; swaps give no error", async () => {

@@ -1,4 +1,5 @@
 /** A thin folder's disk dies with the only copy of the latest versions. */
+// The quick tier's round trip through a thin folder.
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";

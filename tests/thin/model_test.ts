@@ -8,7 +8,7 @@ import { ignoreErrno } from "../../os/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { amount } from "../support/amount.ts";
+import { amount } from "../support/form.ts";
 import { seeds } from "../support/seeds.ts";
 import { until } from "../support/slowness.ts";
 import { addOnCard, LoopDisk, loopDisksMissing } from "./loop_disk.ts";

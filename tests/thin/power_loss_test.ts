@@ -5,7 +5,7 @@ import { thinPowerLoss } from "../crash/power_loss.ts";
 import { cannotRecord } from "../crash/record_run.ts";
 import { ThinRun } from "../crash/thin_run.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { amount } from "../support/amount.ts";
+import { amount } from "../support/form.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { LoopDisk, loopDisksMissing } from "./loop_disk.ts";

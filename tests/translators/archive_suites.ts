@@ -1,5 +1,5 @@
 /**
- * `zip` and `tar` in a node, against what unzip and GNU tar unpack: `deno task archive-suites`. The archives are made here
+ * `zip` and `tar` in a node, against what unzip and GNU tar unpack: `deno task suite archive-suites`. The archives are made here
  * by zip, GNU tar, bsdtar and Python. With `LUX9_ARCHIVE_SUITES`, they are those in its folders, such as the test files of
  * libarchive (uudecoded) and of Go's archive/zip and archive/tar. Prints counts, and each archive that differs.
  */
@@ -120,11 +120,13 @@ async function* inTree(tree: Tree, top: string, folder: string): AsyncGenerator<
     const { mode, size } = await tree.stat(top + path, { follow: false });
     if ((mode & S.IFMT) === S.IFDIR) yield* [`${path}/`, ...await Array.fromAsync(inTree(tree, top, path))];
     else if ((mode & S.IFMT) === S.IFLNK) yield `${path} -> ${await tree.readlink(top + path)}`;
-    else {yield fileLine(
+    else {
+      yield fileLine(
         path,
         size,
         size > HASHED_BYTES_MAX ? undefined : await tree.readFile(top + path, HASHED_BYTES_MAX),
-      );}
+      );
+    }
   }
 }
 

@@ -1,4 +1,5 @@
 /** Trees through the mount, with the programs that users have. */
+// The quick tier's round trip through a translator and a mount.
 import { strictEqual } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { Rig, rigMissing, sh } from "../interop/fuse/rig.ts";

@@ -7,7 +7,7 @@ const missing = Deno.uid() === 0 ? await networkMissing() : "needs root";
 
 /**
  * Between them, the two seeds have all four kinds of folder. Each wait beside a log can take 30 s, and each for a hung vault
- * 45 s, so the other pairs of an event and an activity are left to `./lux9 task judge-backups --count 20`.
+ * 45 s, so the other pairs of an event and an activity are left to `./lux9 task suite judge-backups --count 20`.
  */
 const RUNS = [
   { seed: 1, events: ["reinstall", "unplug-vault", "shorten-object"], without: "log" },

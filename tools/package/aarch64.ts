@@ -1,4 +1,4 @@
-/** `./lux9 task test-aarch64 [PATH…]` runs tests with aarch64's Deno and wasmtime, under QEMU's user emulation. */
+/** `./lux9 task suite aarch64 [PATH…]` runs tests with aarch64's Deno and wasmtime, under QEMU's user emulation. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { findTool } from "../../cli/base/system_tools.ts";
@@ -13,7 +13,7 @@ const TESTS = [
   "servers/host/operations/listing_test.ts",
   "servers/host/operations/names_test.ts",
   "state/disk/disk_test.ts",
-  "tests/install/native_test.ts",
+  "tests/install/native_slow_test.ts",
 ];
 const LIBRARIES = "/usr/aarch64-linux-gnu";
 const FOLDER = join(PROGRAM_ROOT, ".lux9/aarch64");

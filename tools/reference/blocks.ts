@@ -1,5 +1,5 @@
 /**
- * Writes the parts of the manual that come from the source: `./lux9 task reference`.
+ * Writes the parts of the manual that come from the source: `./lux9 task generate reference`.
  *
  * A page marks such a block with the lines `<!-- generated: NAME -->` and `<!-- end generated -->`.
  */

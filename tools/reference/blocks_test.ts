@@ -6,7 +6,7 @@ import { tableOfKeys } from "./settings.ts";
 for (const block of BLOCKS) {
   Deno.test(`docs/${block.page}: the block ${block.name} is current`, async () => {
     const text = await Deno.readTextFile(fileOf(block));
-    assert.equal(text, await withBlock(text, block), "run ./lux9 task reference");
+    assert.equal(text, await withBlock(text, block), "run ./lux9 task generate reference");
   });
 }
 

@@ -5,13 +5,13 @@ const USAGE = `Usage: ./lux9 test [PATH…] [options]
 Runs the tests in the given files and folders, or else the quick tier.
 
   --filter TEXT  only tests with this text in their names
-  --bundled      test the bundled program: with PATH, or else one test of each feature
-  --checks       the short tier of CI
-  --all          every test
-  --part K/N     with --all: one of N parts
+  --ci           the tests of CI, or those of them in PATH…
+  --all          every test, also the slow ones, part by part
+  --part N       with --all: only this part
   --again        with --all: repeat the jobs that have passed
   --no-guests    leave out the tests that boot a virtual machine
   --summary      print the results of --all so far
+  --bundled      test the bundled program instead of the source
   --record       record the processor time of each file in tools/test/times.json
   --list         print the jobs, and run nothing
   --verbose      also print the output of jobs that pass
@@ -22,10 +22,10 @@ const CONFIG = {
   allowPositionals: true,
   options: {
     help: { type: "boolean", short: "h" },
-    bundled: { type: "boolean", default: false },
-    checks: { type: "boolean", default: false },
+    bundled: { type: "boolean" },
+    ci: { type: "boolean", default: false },
     all: { type: "boolean", default: false },
-    part: { type: "string", default: "1/1" },
+    part: { type: "string" },
     again: { type: "boolean", default: false },
     "no-guests": { type: "boolean", default: false },
     summary: { type: "boolean", default: false },
@@ -33,9 +33,8 @@ const CONFIG = {
     record: { type: "boolean", default: false },
     list: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
-    // For .ci/run: a file that exists while the programs that tests call are being installed, and the seconds that it has used.
+    // For .ci/run: a file that exists while the programs that tests call are being installed.
     installing: { type: "string" },
-    spent: { type: "string", default: "0" },
   },
 } as const;
 

@@ -1,35 +1,16 @@
 /** The lines that a run prints. */
-import { dirname, relative } from "node:path";
-import { cpuSecOfJobs, type Job, type Plan } from "./plan.ts";
+import { cpuSecOfJobs, type Job } from "./plan.ts";
 import { hasPassed, type LatestResults } from "./results.ts";
 import type { Judgement, Outcome } from "./run_job.ts";
 
 export function printJobs(jobs: readonly Job[]): void {
-  for (const { name, cpuSec, priority } of jobs) {
-    const condition = priority === "required" ? "" : " (if time allows)";
-    console.log(`${String(Math.round(cpuSec)).padStart(4)} s  ${name}${condition}`);
-  }
-  const required = jobs.filter(({ priority }) => priority === "required");
+  for (const { name, cpuSec } of jobs) console.log(`${String(Math.round(cpuSec)).padStart(4)} s  ${name}`);
+}
+
+export function printHeading(title: string, jobs: readonly Job[]): void {
   console.log(
-    `${required.length} jobs always run, with ${Math.round(cpuSecOfJobs(required))} s of processor time`,
+    `${title}: ${jobs.length} jobs, with ${Math.round(cpuSecOfJobs(jobs))} s of recorded processor time`,
   );
-}
-
-export function printLeftOut({ jobs, leftOut }: Plan): void {
-  printFiles(
-    `This tier leaves out ${leftOut.length} files. Name them, or run everything with --all:`,
-    leftOut,
-  );
-  const guests = [...new Set(jobs.flatMap((job) => job.isWithoutGuests ? job.files : []))].sort();
-  printFiles(`--no-guests leaves out the virtual machines of ${guests.length} files:`, guests);
-}
-
-function printFiles(heading: string, all: readonly string[]): void {
-  if (all.length === 0) return;
-  console.log(`\n${heading}`);
-  for (const [folder, files] of Map.groupBy(all, dirname)) {
-    console.log(`  ${folder}/: ${files.map((file) => relative(folder, file)).join(" ")}`);
-  }
 }
 
 export function printOutcome(outcome: Outcome, isVerbose: boolean): void {

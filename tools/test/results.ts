@@ -6,7 +6,7 @@ import type { Judgement } from "./run_job.ts";
 export interface Result extends Judgement {
   /** The job's name. */
   readonly name: string;
-  /** The `version` of history.ts. */
+  /** From `versionUnderTest`. */
   readonly version: string;
   readonly cpuMs?: number;
 }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Case, casesOf } from "./junit.ts";
 import type { Job } from "./plan.ts";
 import { StuckWatch } from "./stuck_watch.ts";
+import type { Tier } from "./tiers.ts";
 import { cpuMsOf, endLeftovers, kill, processesWith } from "./surroundings.ts";
 
 /** The result of a job. */
@@ -20,23 +21,14 @@ export interface Outcome {
   readonly wasStopped?: boolean;
 }
 
-/** Why a job is stopped before its end. */
-export interface Stop {
-  /** Follows the word "it". */
-  readonly reason: string;
-  /** Otherwise the job counts as skipped. */
-  readonly isFailure: boolean;
-}
-
 export interface JobOptions {
   readonly root: string;
   /** A variable by which everything that the job starts can be recognised. */
   readonly mark: { readonly name: string; readonly value: string };
   /** Where the job's temporary files go. */
   readonly temporary: string;
-  /** Whether random tests try much: see tests/support/amount.ts. */
-  readonly many: boolean;
-  /** Stops the job. Its reason is a `Stop`. */
+  readonly form: Tier["form"];
+  /** Ends the job as one that hangs. */
   readonly signal: AbortSignal;
 }
 
@@ -48,7 +40,7 @@ const GRACE_MS = 5000;
 /** Runs a job to its end. One that is stuck or stopped is ended with all that it started. */
 export async function runJob(
   job: Job,
-  { root, mark, temporary, many, signal }: JobOptions,
+  { root, mark, temporary, form, signal }: JobOptions,
 ): Promise<Outcome> {
   const started = Date.now();
   const junit = join(temporary, `${mark.value}.xml`);
@@ -76,9 +68,7 @@ export async function runJob(
       [POISON_VARIABLE]: Deno.env.get(POISON_VARIABLE) ?? String(FREED_BYTES_MIN),
       TMPDIR: temporary,
       [mark.name]: mark.value,
-      ...(job.seed === undefined ? {} : { LUX9_SEED: Deno.env.get("LUX9_SEED") ?? String(job.seed) }),
-      ...(job.isWithoutGuests ? { LUX9_TEST_NO_GUESTS: "1" } : {}),
-      ...(many ? { LUX9_TEST_MANY: "1" } : {}),
+      LUX9_TEST_FORM: form,
     },
     stdin: "null",
     stdout: "piped",
@@ -86,12 +76,12 @@ export async function runJob(
   }).spawn();
   const output: string[] = [];
   const watch = new StuckWatch();
-  const stopped = Promise.withResolvers<Stop>();
-  signal.addEventListener("abort", () => stopped.resolve(signal.reason));
+  const stopped = Promise.withResolvers<{ reason: string }>();
+  signal.addEventListener("abort", () => stopped.resolve({ reason: "reached the time limit of one job" }));
   const timer = setInterval(async () => {
     const cpuMs = await cpuMsOf(await processesWith(mark.name, mark.value));
     const reason = watch.look({ ms: Date.now() - started, cpuMs, output: output.join("") });
-    if (reason !== undefined) stopped.resolve({ reason, isFailure: true });
+    if (reason !== undefined) stopped.resolve({ reason });
   }, LOOK_MS);
   const ended = Promise.all([child.status, gather(child.stdout, output), gather(child.stderr, output)]);
   const end = await Promise.race([ended.then(([status]) => status), stopped.promise]);
@@ -105,8 +95,8 @@ export async function runJob(
     return {
       name: job.name,
       passed: 0,
-      skips: end.isFailure ? [] : [`${job.name}: it ${end.reason}`],
-      failures: end.isFailure ? [...failures, `was ended, as it ${end.reason}`] : failures,
+      skips: [],
+      failures: [...failures, `was ended, as it ${end.reason}`],
       output: output.join(""),
       elapsedMs: Date.now() - started,
       cpuMs,
@@ -120,7 +110,9 @@ export async function runJob(
   const cases = casesOf(xml).filter(({ name, result }) =>
     result !== "ignored" || name.includes(job.filter ?? "")
   );
-  const outcome = job.files.length > 0 ? judge(cases, job.files, text, job.filtered) : noTests(code);
+  const outcome = job.files.length > 0
+    ? judge(cases, job.files, text, job.filter !== undefined)
+    : noTests(code);
   const failures = [...outcome.failures];
   if (code !== 0 && failures.length === 0) failures.push(`ended with code ${code}, outside of a test`);
   failures.push(...await endLeftovers(mark.name, mark.value));

@@ -1,44 +1,45 @@
-/** How much is run, and how long that may take. */
+/** The sets of tests. A file's name decides which sets have it, so they are the same on every machine and at every commit. */
+
 export interface Tier {
   /** Whether formatting, lint, types and imports are checked, and copies are simulated. */
   readonly checks: boolean;
-  /** A job that is not required starts only if it should have ended by this time. */
-  readonly budgetMs: number;
-  /** All jobs that still run are named and stopped. */
-  readonly deadlineMs: number;
-  /** The hard limit of one job, whatever it prints and however busy the machine is. */
+  /** `short` leaves out each `slowTest`, `whole` has them, and `long` also lets random tests try more. See tests/support/form.ts. */
+  readonly form: "short" | "whole" | "long";
+  /** A job that still runs after this long hangs, whatever it prints, and fails. */
   readonly jobMsMax: number;
 }
 
 const MINUTE = 60_000;
 
-/** `./lux9 test`, which people wait for. A fixed set: a slow machine takes longer, and skips nothing. */
-export const QUICK: Tier = {
-  checks: false,
-  budgetMs: Infinity,
-  deadlineMs: Infinity,
-  jobMsMax: 5 * MINUTE,
-};
+/** `./lux9 test`, which people wait for. */
+export const QUICK: Tier = { checks: false, form: "short", jobMsMax: 10 * MINUTE };
 
-/** The processor time that it plans for. With a first start's empty caches, that is three minutes on two cores. */
-export const QUICK_CPU_SEC = 320;
+/** `./lux9 test --ci`, which `.ci/run` calls: every file that is not slow. */
+export const CI: Tier = { checks: true, form: "short", jobMsMax: 10 * MINUTE };
 
-/** `./lux9 test --checks`, which `.ci/run` calls. Of 25 minutes it leaves some for the first start and for stopping. */
-export const SHORT: Tier = {
-  checks: true,
-  budgetMs: 23 * MINUTE,
-  deadlineMs: 24 * MINUTE,
-  jobMsMax: 10 * MINUTE,
-};
-
-/** `./lux9 test --all`. */
-export const ALL: Tier = {
-  checks: true,
-  budgetMs: Infinity,
-  deadlineMs: 180 * MINUTE,
-  // On a slow processor, the two updates of an emulated machine take an hour.
-  jobMsMax: 90 * MINUTE,
-};
+/** `./lux9 test --all`. On a slow processor, the two updates of an emulated machine take an hour. */
+export const ALL: Tier = { checks: true, form: "long", jobMsMax: 90 * MINUTE };
 
 /** `./lux9 test PATH…`. */
-export const NAMED: Tier = { ...ALL, checks: false };
+export const NAMED: Tier = { ...ALL, checks: false, form: "whole" };
+
+/**
+ * The recorded processor time that fits a minute on two slow cores. It is below 120 s, since both are not always busy,
+ * and since a fresh machine also installs programs and fills its caches.
+ */
+const CPU_SEC_PER_MINUTE = 108;
+
+export const QUICK_CPU_SEC = 3 * CPU_SEC_PER_MINUTE;
+export const CI_CPU_SEC_MAX = 35 * CPU_SEC_PER_MINUTE;
+/** A part of `--all` takes at most half an hour. Its longest job may have to end alone, so there is room to spare. */
+export const PART_CPU_SEC_MAX = 24 * CPU_SEC_PER_MINUTE;
+
+/** Only `--all` runs such a file, or a command that names it. */
+export function isSlow(file: string): boolean {
+  return file.endsWith("_slow_test.ts");
+}
+
+/** Such a file boots a virtual machine. */
+export function bootsGuest(file: string): boolean {
+  return file.endsWith("_vm_slow_test.ts");
+}

@@ -18,3 +18,13 @@ Deno.test("a job that did less than its work lowers no time", () => {
   }
   assert.deepEqual(withResults({}, [{ ...PASSED, passed: 0, skips: ["one: needs qemu"] }], false), {});
 });
+
+Deno.test("the times of a faster machine are scaled to the recorded ones", () => {
+  const names = Array.from({ length: 10 }, (_, i) => `${i}_test.ts`);
+  const old = Object.fromEntries(names.map((name) => [name, 3]));
+  const results = names.map((name) => ({ ...PASSED, name, cpuMs: 1000 }));
+  assert.deepEqual(withResults(old, [...results, { ...PASSED, cpuMs: 2000 }], false), {
+    ...old,
+    "a_test.ts": 6,
+  });
+});

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { type Random, seeded } from "../../../state/disk/mod.ts";
-import { amount } from "../../../tests/support/amount.ts";
+import { amount } from "../../../tests/support/form.ts";
 import { O, Qt } from "../../qid.ts";
 import { ConnectionLost } from "../connection_lost.ts";
 import { attemptFailed, connectionLost, remainingWaitMs } from "./away.ts";

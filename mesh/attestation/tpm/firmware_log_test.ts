@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { FIRMWARE_LOG_BYTES_MAX, parseFirmwareLog } from "./firmware_log.ts";
 
-/** As `attest --save` wrote it in tests/machine/uefi_test.ts. */
+/** As `attest --save` wrote it in tests/machine/uefi_vm_slow_test.ts. */
 const LOG = Deno.readFileSync(new URL("testdata/ovmf_event_log.bin", import.meta.url));
 
 Deno.test("parseFirmwareLog: finds the parts of a boot", () => {

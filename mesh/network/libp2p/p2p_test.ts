@@ -1,4 +1,5 @@
 /** Three peers in a row, a – b – c. One test, as each Worker takes half a second to start. */
+// The quick tier's round trip through libp2p and gossip.
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { writeAll } from "../../../lib/io/write_all.ts";

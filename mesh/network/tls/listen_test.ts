@@ -1,6 +1,6 @@
 /** How a listener treats non-members and misbehaving clients. */
 import assert from "node:assert/strict";
-import { amount } from "../../../tests/support/amount.ts";
+import { amount } from "../../../tests/support/form.ts";
 import { assertTook, slowness, until } from "../../../tests/support/slowness.ts";
 import { newSecretKey } from "../../membership/mod.ts";
 import { certificate, SERVER_NAME } from "./certificate.ts";

@@ -1,3 +1,4 @@
+// The quick tier's round trip through a replica's connection.
 import assert from "node:assert/strict";
 import { skipTime } from "../../../tests/support/skip_time.ts";
 import { until } from "../../../tests/support/slowness.ts";

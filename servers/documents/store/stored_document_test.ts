@@ -1,3 +1,4 @@
+// The quick tier's round trip through a document.
 import assert from "node:assert/strict";
 import { connect } from "lux9";
 import { seeded } from "../../../state/disk/random.ts";

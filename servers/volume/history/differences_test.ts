@@ -17,7 +17,7 @@ import {
   withVolume,
 } from "../testing/fixture.ts";
 import { snapshots, withDifferences } from "../mod.ts";
-import { amount } from "../../../tests/support/amount.ts";
+import { amount } from "../../../tests/support/form.ts";
 
 const owned = { uid: "me", gid: "us" };
 

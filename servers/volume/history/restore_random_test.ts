@@ -13,7 +13,7 @@ import {
 } from "./testing/expected_tree.ts";
 import { RandomClient } from "./testing/random_client.ts";
 import { snapshots, volume } from "../mod.ts";
-import { amount } from "../../../tests/support/amount.ts";
+import { amount } from "../../../tests/support/form.ts";
 
 /** The first seed and how many; `LUX9_SEED=7` alone tries that one. */
 const FIRST = Number(Deno.env.get("LUX9_SEED") ?? 1);
@@ -288,10 +288,12 @@ class Run {
       const walked = named.map(({ path }) => this.#walk(path));
       if (!place.removed) {
         assert.ok(walked.includes(place), `${what}: a walk to ${place.path} leads to its place`);
-      } else {assert.ok(
+      } else {
+        assert.ok(
           walked.every((other) => other !== place),
           `${what}: ${place.path} is no name any more`,
-        );}
+        );
+      }
     }
   }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { amount } from "../../../tests/support/amount.ts";
+import { amount } from "../../../tests/support/form.ts";
 import { meet, World } from "../copies.ts";
 import { Connection, DATABASE, databasesOf, simulateDatabases } from "./databases_random.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { amount } from "../../../tests/support/amount.ts";
+import { amount } from "../../../tests/support/form.ts";
 import { type Copy, World } from "../copies.ts";
 import { meetRepairing } from "../schedules.ts";
 import { DATABASE, databasesOf, simulateTransactions, Transaction } from "./transactions_random.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
-import { amount } from "../../../tests/support/amount.ts";
+import { amount } from "../../../tests/support/form.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { verify } from "../../worker/mod.ts";
 import { DATABASE, DATABASE_LOG, GUARD, VolumeStore, type VolumeStoreOptions } from "../mod.ts";

@@ -14,7 +14,7 @@ import { LAUNCHER } from "../../../os/mod.ts";
 
 /** A row is marked if each of its rounds is below this part of the commit's speed. */
 const SLOWER = 0.9;
-const USAGE = "Usage: ./lux9 task bench-against COMMIT [--rounds N] [--only TEXT]...";
+const USAGE = "Usage: ./lux9 task bench against COMMIT [--rounds N] [--only TEXT]...";
 
 interface Sample {
   readonly ms: number;
@@ -34,7 +34,7 @@ const rows = Object.entries(ROWS).filter(([title]) => values.only.some((text) =>
 if (positionals.length !== 1 || !Number.isInteger(rounds) || rounds < 1) fail(USAGE);
 if (rows.length === 0) fail(`No row has "${values.only}". The rows are:\n${Object.keys(ROWS).join("\n")}`);
 const missing = await releaseMissing(positionals[0]) ?? await networkMissing();
-if (missing !== undefined) fail(`bench-against ${missing}`);
+if (missing !== undefined) fail(`bench against ${missing}`);
 const commit = await sh('git -C "$1" rev-parse --short "$2^{commit}"', import.meta.dirname!, positionals[0]);
 
 await inFolder(async (top) => {

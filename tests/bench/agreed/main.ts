@@ -51,7 +51,7 @@ await compareWrites("writes a second, by one client", 1);
 // A message passes the links of both hosts.
 for (const host of HOSTS) await lab.network.delay(host, APART_MS / 2);
 await compareWrites(`the same, with ${APART_MS} ms from voter to voter`, 1);
-await publish("bench-agreed", samples.table("work"));
+await publish("bench agreed", samples.table("work"));
 
 function createFiles(tree: Tree, host: number): Promise<RemoteFile[]> {
   return Promise.all(

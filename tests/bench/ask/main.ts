@@ -1,5 +1,5 @@
 /**
- * How often `lux9 ask` plans the right command: `bench-ask [FILE…] [--home DIR] [--misses]`. With the home of a node that has
+ * How often `lux9 ask` plans the right command: `bench ask [FILE…] [--home DIR] [--misses]`. With the home of a node that has
  * embeddings installed, it measures them too.
  */
 import { parseArgs } from "node:util";

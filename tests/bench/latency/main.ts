@@ -19,7 +19,7 @@ interface Row {
 const LOADS = "tests/bench/latency/loads.ts";
 
 const ROWS: readonly Row[] = [
-  { name: "p99 beside 1,000 clients", msMax: 50, file: "tests/scenarios/crowd_test.ts" },
+  { name: "p99 beside 1,000 clients", msMax: 50, file: "tests/scenarios/crowd_slow_test.ts" },
   {
     name: "p99 beside a stalled client",
     msMax: 50,
@@ -29,13 +29,13 @@ const ROWS: readonly Row[] = [
   { name: "median beside a polled client", msMax: 10, file: "9p/server/eager/socket_test.ts" },
   { name: "maximum beside 40 large reads", msMax: 100, file: LOADS, filter: "40 clients" },
   { name: "p99 beside a saturated pool", msMax: 5, file: LOADS, filter: "saturated" },
-  { name: "median beside a large glob", msMax: 20, file: "tests/translators/glob_test.ts" },
+  { name: "median beside a large glob", msMax: 20, file: "tests/translators/glob_slow_test.ts" },
   { name: "mean beside a member's flood", msMax: 25, file: "tests/scenarios/mesh/hostile_member_test.ts" },
   { name: "60 requests beside a busy mount", msMax: 1000, file: "tests/interop/fuse/in_process_test.ts" },
   {
     name: "a quick recipe beside 200 slow ones",
     msMax: 300,
-    file: "translators/compute/outputs_test.ts",
+    file: "translators/compute/outputs_slow_test.ts",
     filter: "many slow files",
   },
   { name: "2,000 lines for waiting reads", msMax: 1000, file: "servers/log/feed_test.ts" },

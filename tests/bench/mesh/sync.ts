@@ -48,7 +48,7 @@ const samples = new Samples(costColumns(["Lux9", "Syncthing"]));
 const top = await Deno.makeTempDir({ prefix: "lux9-bench-" });
 try {
   for (let round = 0; round < Number(values.rounds); round++) await measureRound(round);
-  await publish("bench-sync", samples.table("work"));
+  await publish("bench sync", samples.table("work"));
 } finally {
   await Deno.remove(top, { recursive: true });
 }

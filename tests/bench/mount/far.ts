@@ -92,18 +92,20 @@ for (const [turn, { name, at }] of turns.entries()) {
   }
   await mustRun("diff", ["-r", `${model}/tar`, `${served}/${turn}/tar`]);
 }
-await publish("bench-far", samples.table("seconds"));
+await publish("bench far", samples.table("seconds"));
 
 function workIn(top: string, script: string): Promise<string> {
   return mustRun("env", ["-C", top, "sh", "-c", script, "sh", `${model}.tar`]);
 }
 
 function writeFiles(top: string): void {
-  const trees = [["small", 10, 200], ["git", 10, 100], ["make", 2, 20], ["grep", 10, 200], [
-    "packed",
-    2,
-    30,
-  ]] as const;
+  const trees = [
+    ["small", 10, 200],
+    ["git", 10, 100],
+    ["make", 2, 20],
+    ["grep", 10, 200],
+    ["packed", 2, 30],
+  ] as const;
   for (const [name, folders, files] of trees) {
     for (let i = 0; i < files; i++) {
       Deno.mkdirSync(`${top}/${name}/${i % folders}`, { recursive: true });

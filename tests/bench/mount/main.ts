@@ -50,7 +50,7 @@ try {
       await measure(name, await mount(await Deno.makeTempDir({ dir: top }), stack));
     }
   }
-  await publish("bench-mount", samples.table("seconds"));
+  await publish("bench mount", samples.table("seconds"));
 } finally {
   await sh('rm -rf --one-file-system "$1"', top);
 }

@@ -1,5 +1,5 @@
 /**
- * How a volume grows, through a whole node: `deno task scale [--only files|directory|long|edits|snapshots] [--files N] [--by import|store]
+ * How a volume grows, through a whole node: `deno task suite scale [--only files|directory|long|edits|snapshots] [--files N] [--by import|store]
  * [--entries N] [--gib N] [--edits N] [--snapshots N] [--work FOLDER]`.
  *
  * A million small files, a directory of 100,000, a file of 4 GiB, a million edits of one file, 1,000 snapshots, each in a

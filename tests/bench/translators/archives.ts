@@ -60,7 +60,7 @@ await inFolder(async (top) => {
       }
     }
   }
-  await publish("bench-archives", samples.table("ms"));
+  await publish("bench archives", samples.table("ms"));
 });
 
 /** Milliseconds for each step. The first listing includes the mounting, in which ratarmount reads the archive. */

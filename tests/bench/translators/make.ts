@@ -27,7 +27,7 @@ const samples = new Samples(["Lux9", "make"]);
 for (const count of values.photos.split(",")) {
   await inFolder((folder) => compare(`${folder}/album`, Number(count)));
 }
-await publish("bench-make", samples.table("seconds"));
+await publish("bench make", samples.table("seconds"));
 
 async function compare(folder: string, count: number): Promise<void> {
   await using node = await TestNode.start({ data: "volume", launcher });

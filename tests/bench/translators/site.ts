@@ -189,5 +189,5 @@ await inFolder(async (top) => {
   for (let round = 0; round < Number(values.rounds); round++) {
     for (const turn of inTurn(turns, round)) await turn();
   }
-  await publish("bench-site", samples.table("seconds"));
+  await publish("bench site", samples.table("seconds"));
 });

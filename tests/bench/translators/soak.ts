@@ -1,5 +1,5 @@
 /**
- * Many runs, watched: `deno task soak-translators [--runs N] [--flaky N]`.
+ * Many runs, watched: `deno task suite soak-translators [--runs N] [--flaky N]`.
  *
  * 1,000,000 runs through a node, each of new work, with modules that fail and readers that give up: no growth of resident
  * memory in the second half, no descriptors left. 20,000 runs by an engine whose Workers die and hang: each is replaced,

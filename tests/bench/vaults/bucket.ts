@@ -26,5 +26,5 @@ await inFolder(async (root) => {
       endpoint: server.directEndpoint,
     });
   }
-  await publish("bench-bucket", comparison.costs.table("work"));
+  await publish("bench bucket", comparison.costs.table("work"));
 });

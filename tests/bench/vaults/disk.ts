@@ -10,7 +10,7 @@ const { values, positionals } = parseArgs({
   options: { rounds: { type: "string", default: "3" } },
 });
 if (positionals.length !== 1) {
-  console.error("Usage: ./lux9 task bench-backup DIR [--rounds N]");
+  console.error("Usage: ./lux9 task bench backup DIR [--rounds N]");
   Deno.exit(2);
 }
 // A task runs in the checkout's root.
@@ -26,7 +26,7 @@ await inFolder(async (root) => {
     numberText(await megabytesAt(source))
   } MB on the disk.`;
   await publish(
-    "bench-backup",
+    "bench backup",
     [about, comparison.costs.table("work"), comparison.sizes.table("MB")].join("\n\n"),
   );
 });

@@ -1,11 +1,6 @@
-/** Whether guests run at all, and on which processor. */
+/** The processor on which guests run. */
 import { type Architecture, ARCHITECTURES } from "../../../cli/machine/architectures.ts";
 import { canUseKvm } from "../../../cli/machine/qemu.ts";
-
-/** The reason for skipping a guest under `./lux9 test --no-guests`, or undefined. */
-export function guestsLeftOut(): string | undefined {
-  return Deno.env.get("LUX9_TEST_NO_GUESTS") === "1" ? "--no-guests leaves out guests" : undefined;
-}
 
 /** Whether `LUX9_TEST_KVM=1` asks for KVM. Inside a virtual machine, /dev/kvm can be there although its guests hang. */
 export function isKvmWanted(): boolean {

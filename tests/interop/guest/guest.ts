@@ -3,7 +3,7 @@ import { slowness } from "../../support/slowness.ts";
 import { mustRun, which } from "../command.ts";
 import { guard } from "../guard.ts";
 import { cpio, type CpioEntry, parentDirectories } from "../../../cli/machine/cpio.ts";
-import { guestsLeftOut, processorArguments } from "./acceleration.ts";
+import { processorArguments } from "./acceleration.ts";
 import { baseArchive, programEntries, toolsMissing } from "./initramfs.ts";
 import { kernel, kernelMissing } from "./kernel.ts";
 
@@ -53,7 +53,7 @@ const MEMORY_MIB_DEFAULT = 1024;
 export async function guestMissing(): Promise<string | undefined> {
   if (Deno.build.arch !== "x86_64") return "the guest is for x86_64";
   if (which("qemu-system-x86_64") === undefined) return "needs the package qemu-system-x86";
-  return guestsLeftOut() ?? toolsMissing() ?? await kernelMissing();
+  return toolsMissing() ?? await kernelMissing();
 }
 
 /** Boots, mounts, runs the script and powers off. Throws when the guest never came to the script's end. */

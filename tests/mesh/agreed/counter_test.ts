@@ -8,7 +8,7 @@ import { socketOf } from "../../../node/home/mod.ts";
 import { seeded } from "../../../state/disk/random.ts";
 import { mountOwn, rigMissing } from "../../interop/fuse/rig.ts";
 import { interopTest } from "../../interop/interop_test_case.ts";
-import { amount } from "../../support/amount.ts";
+import { amount } from "../../support/form.ts";
 import { Lab, type LabNode } from "../lab.ts";
 import { networkMissing } from "../network.ts";
 import { formVoters } from "./agreed.ts";

@@ -2,7 +2,7 @@
 import { Random } from "../../fuzz/random.ts";
 import { interopTest } from "../../interop/interop_test_case.ts";
 import { unpackRelease } from "../../released/program.ts";
-import { amount } from "../../support/amount.ts";
+import { amount } from "../../support/form.ts";
 import { seeds } from "../../support/seeds.ts";
 import { Lab } from "../lab.ts";
 import { networkMissing } from "../network.ts";

@@ -1,4 +1,4 @@
-/** The admin's Mesh view, for tests/install/fleet_test.ts. */
+/** The admin's Mesh view, for tests/install/fleet_slow_test.ts. */
 import { launch } from "./visit.ts";
 
 /** Opens the view. The returned function reads the card of a node. */

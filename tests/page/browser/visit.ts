@@ -103,13 +103,13 @@ export async function visit(
   }
 }
 
-/** For `deno task bench-page`. */
+/** For `deno task bench page`. */
 export async function timeFirstView(path: string, url: string): Promise<{ ms: number; bytes: number }> {
   await using stack = new AsyncDisposableStack();
   return await openFirstView((await launch(stack, path, "desktop")).pages()[0], url);
 }
 
-/** For `deno task bench-page`: the times between frames while a folder of new photos scrolls by, and the work of the page's thread. */
+/** For `deno task bench page`: the times between frames while a folder of new photos scrolls by, and the work of the page's thread. */
 export async function timeScrolling(
   lab: Lab,
   size: keyof typeof SIZES,

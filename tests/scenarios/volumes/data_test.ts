@@ -8,7 +8,7 @@ import { makeHome, TestNode } from "../../support/node.ts";
 import { anonymousBytes, MIB, sleep } from "../../support/process.ts";
 import { lux9 } from "../../support/program.ts";
 import { until } from "../../support/slowness.ts";
-import { amount } from "../../support/amount.ts";
+import { amount } from "../../support/form.ts";
 
 /** Beside the pages of Deno's own file. A Worker that stays is far above it. */
 const IDLE_BYTES_MAX = 58 * MIB;

@@ -6,7 +6,7 @@ import type { Client } from "../../conformance/client.ts";
 import { jsonLines, TestNode } from "../../support/node.ts";
 import { lux9 } from "../../support/program.ts";
 import { until } from "../../support/slowness.ts";
-import { amount } from "../../support/amount.ts";
+import { amount } from "../../support/form.ts";
 
 const DATA = "mounts:\n  - {at: /data, volume: data}\n";
 const FILES = 400;

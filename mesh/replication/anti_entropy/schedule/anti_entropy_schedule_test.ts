@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomFrom } from "../../../../state/tree/testing/simulation.ts";
-import { amount } from "../../../../tests/support/amount.ts";
+import { amount } from "../../../../tests/support/form.ts";
 import { AntiEntropySchedule } from "./anti_entropy_schedule.ts";
 import { ScheduleWorld } from "./testing/schedule_world.ts";
 

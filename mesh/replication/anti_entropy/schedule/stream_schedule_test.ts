@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomFrom } from "../../../../state/tree/testing/simulation.ts";
-import { amount } from "../../../../tests/support/amount.ts";
+import { amount } from "../../../../tests/support/form.ts";
 import { ScheduleWorld, type WorldOptions } from "./testing/schedule_world.ts";
 
 function worldOf(count: number, seed = count, options: WorldOptions = {}): ScheduleWorld {

@@ -1,4 +1,4 @@
-/** The cost of one change among up to 1,000 holders whose streams are all closed, in virtual time: `deno task simulate-fanout`. */
+/** The cost of one change among up to 1,000 holders whose streams are all closed, in virtual time: `deno task simulate fanout`. */
 import { randomFrom } from "../../../../../state/tree/testing/simulation.ts";
 import { ScheduleWorld } from "./schedule_world.ts";
 

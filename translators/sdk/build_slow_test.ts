@@ -11,7 +11,7 @@ import { type LanguageName, LANGUAGES } from "./languages.ts";
 import { newTranslator } from "./new_translator.ts";
 import { missingTool } from "./testing/missing_tool.ts";
 
-// A script needs the engine: tests/translators/typescript_test.ts.
+// A script needs the engine: tests/translators/typescript_slow_test.ts.
 for (const language of Object.keys(LANGUAGES).filter((name) => name !== "ts") as LanguageName[]) {
   for (const kind of [undefined, "tree"] as const) {
     const name = `buildTranslator: the ${language} ${

@@ -1,4 +1,4 @@
-/** The first ten thousand of a million runs, as `deno task soak-translators` does them: what they leave, and what gets lost. */
+/** The first ten thousand of a million runs, as `deno task suite soak-translators` does them: what they leave, and what gets lost. */
 import { ok } from "node:assert/strict";
 import { manyRuns, modules } from "../bench/translators/many_runs.ts";
 import { replacedWorkers } from "../bench/translators/replaced_workers.ts";

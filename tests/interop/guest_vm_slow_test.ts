@@ -11,7 +11,7 @@ import { serverMissing, testServer } from "./server.ts";
 
 const GUEST_MS_MAX = 600_000;
 
-/** What runs on a volume as well, for 20 seconds at most. All of it: `./lux9 task interop volume`. */
+/** What runs on a volume as well, for 20 seconds at most. All of it: `./lux9 task suite interop volume`. */
 const ON_A_VOLUME = [
   "cp_a",
   "sed_in_place",

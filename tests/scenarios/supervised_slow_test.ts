@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { appendFileSync, existsSync, statSync } from "node:fs";
 import { Tree } from "../../9p/mod.ts";
 import { holderOf } from "../../node/home/mod.ts";
-import { amount } from "../support/amount.ts";
+import { amount } from "../support/form.ts";
 import { outcome, ruledNode } from "../policies/ruled_node.ts";
 import { until } from "../support/slowness.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";

@@ -1,4 +1,4 @@
-/** Programs of others against /dav. `deno task webdav-clients` runs it with 5,000 files. */
+/** Programs of others against /dav. `deno task suite webdav-clients` runs it with 5,000 files. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";

@@ -1,5 +1,5 @@
 /** Real programs on Lux9's own mount, served by the daemon and by the node. */
-import { amount } from "../../support/amount.ts";
+import { amount } from "../../support/form.ts";
 import { computedHere } from "../computed.ts";
 import { SMALL } from "../flows/computed_data.ts";
 import { flowsHere, SHORT } from "../flows/flows.ts";

@@ -3,7 +3,7 @@ import { ok } from "node:assert/strict";
 import { startProbe } from "../scenarios/probe.ts";
 import { computingNode, whyNot } from "./computing_node.ts";
 import { slowness } from "../support/slowness.ts";
-import { amount } from "../support/amount.ts";
+import { amount } from "../support/form.ts";
 import { recordLatency } from "../support/record_latency.ts";
 
 const FILES = amount(3000, 9000);

@@ -1,4 +1,4 @@
-/** Who may set up a node over HTTP, and the safeguards of its jobs. tests/page/setup_test.ts has the jobs of a mesh. */
+/** Who may set up a node over HTTP, and the safeguards of its jobs. tests/page/setup_slow_test.ts has the jobs of a mesh. */
 import assert from "node:assert/strict";
 import { existsSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";

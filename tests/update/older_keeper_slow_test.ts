@@ -12,7 +12,7 @@ import {
   THIN_RELEASE,
   VAULT_RELEASE,
 } from "../released/program.ts";
-import { amount } from "../support/amount.ts";
+import { amount } from "../support/form.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { KeptHome, namespacesMissing } from "./kept_home.ts";
 import { type Patches, replaced, writeTestRelease } from "./test_release.ts";

@@ -1,4 +1,4 @@
-/** The Linux kernel mounts a volume: few flows, as this runs at every commit. guest_test.ts has all, in each dialect. */
+/** The Linux kernel mounts a volume, for a few flows only. guest_vm_slow_test.ts has all, in each dialect. */
 import { flowsInGuest, SHORT } from "./flows/flows.ts";
 import { guestMissing } from "./guest/mod.ts";
 import { interopTest, mustPass } from "./interop_test_case.ts";

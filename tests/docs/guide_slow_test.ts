@@ -1,4 +1,4 @@
-/** The chapters build on each other, so they share nodes. tests/install/deploy_test.ts runs the example of `deploy`. */
+/** The chapters build on each other, so they share nodes. tests/install/deploy_slow_test.ts runs the example of `deploy`. */
 import { checkMeshPage } from "./mesh_page.ts";
 
 const chapters = (...names: string[]) => names.map((name) => `docs/guide/${name}.md`);
