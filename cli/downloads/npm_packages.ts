@@ -18,7 +18,10 @@ export async function installPackages(project: string, denoDir: string, temporar
   return packages.find(({ name }) => !name.startsWith("@"))?.registryUrl ?? "";
 }
 
-/** Downloads one package of Lux9's deno.lock as the folder `target`, even if it is for another architecture. */
+/**
+ * Downloads one package as the folder `target`, even if it is for another architecture. If Lux9's deno.lock has no hash for it,
+ * the caller must check the files.
+ */
 export async function downloadPackage(name: string, version: string, target: string): Promise<void> {
   const id = `${name}@${version}`;
   const specifier = `npm:${id}`;
@@ -26,7 +29,7 @@ export async function downloadPackage(name: string, version: string, target: str
   const lock = {
     version: own.version,
     specifiers: { [specifier]: version },
-    npm: { [id]: { integrity: own.npm[id].integrity } },
+    npm: { [id]: { integrity: own.npm?.[id]?.integrity } },
     workspace: { dependencies: [specifier] },
   };
   await Deno.mkdir(dirname(target), { recursive: true });

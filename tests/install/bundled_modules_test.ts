@@ -1,12 +1,13 @@
 /** The bundler and the real launcher, with a program of a few lines. */
 import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
 import { bundleModules } from "../../cli/machine/bundler/mod.ts";
 import { buildLocalModules } from "../../cli/machine/bundler/local_modules.ts";
 import { CONFINED_PROGRAMS } from "../../cli/machine/bundler/layout.ts";
 import { PLAIN_COMMANDS } from "../../cli/base/command_line/plain_call.ts";
 import { listFiles } from "../../node/releases/manifest/mod.ts";
 import { editedSources } from "../../node/releases/program/mod.ts";
-import { exists, LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
+import { exists, PROGRAM_ROOT } from "../../os/mod.ts";
 import { mustRun } from "../interop/command.ts";
 import { inFolder } from "../support/lux9_command.ts";
 
@@ -49,6 +50,7 @@ function writeProgram(folder: string): void {
   for (const name of ["lux9", "deno.json", "deno.lock"]) {
     Deno.copyFileSync(`${PROGRAM_ROOT}/${name}`, `${folder}/${name}`);
   }
+  cpSync(`${PROGRAM_ROOT}/cli/launcher`, `${folder}/cli/launcher`, { recursive: true });
   Deno.symlinkSync(`${Deno.env.get("DENO_DIR")}/npm`, `${folder}/.lux9/deno-dir/npm`);
 }
 
@@ -154,5 +156,6 @@ Deno.test("the bundler knows the programs of confined processes", () => {
 });
 
 Deno.test("the launcher knows the short commands", () => {
-  assert.ok(Deno.readTextFileSync(LAUNCHER).includes(`${PLAIN_COMMANDS.join(" | ")})`));
+  const script = Deno.readTextFileSync(`${PROGRAM_ROOT}/cli/launcher/choose_modules.sh`);
+  assert.ok(script.includes(`${PLAIN_COMMANDS.join(" | ")})`));
 });

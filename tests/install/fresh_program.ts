@@ -1,14 +1,16 @@
 /** A copy of Lux9 that has never been started, with a PATH that has only one of npm, pip and Deno. */
 import { globSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { ARCHITECTURES } from "../../cli/machine/architectures.ts";
 import { exists, PROGRAM_ROOT } from "../../os/mod.ts";
 import { type CommandResult, mustRun, run, which } from "../interop/command.ts";
 
-/** Without a version, npm and pip are the machine's own. Others are downloaded once, into .lux9/old-tools of the checkout. */
+/** Without a version, a tool is the machine's own. Others are downloaded once, into .lux9/old-tools of the checkout. */
 export type Tool =
   | { readonly name: "npm"; readonly version?: string }
   | { readonly name: "pip"; readonly version?: string; readonly python?: string }
-  | { readonly name: "deno" | "none" };
+  | { readonly name: "deno"; readonly version?: string }
+  | { readonly name: "none" };
 
 export const TOOLS = {
   "npm 5.8": { name: "npm", version: "5.8.0" },
@@ -19,6 +21,7 @@ export const TOOLS = {
   "pip 20.0 on Python 3.8": { name: "pip", version: "20.0.2", python: "3.8" },
   "pip 20.3 on Python 3.9": { name: "pip", version: "20.3.4", python: "3.9" },
   "pip": { name: "pip" },
+  "Deno 2.9.6": { name: "deno", version: "2.9.6" },
   "Deno": { name: "deno" },
 } as const satisfies Record<string, Tool>;
 
@@ -30,6 +33,7 @@ export interface FreshProgram {
   run(args: readonly string[], variables?: Readonly<Record<string, string>>): Promise<CommandResult>;
 }
 
+export const DENO_PACKAGE = `@deno/linux-${ARCHITECTURES[Deno.build.arch].npm}-glibc`;
 const OLD_TOOLS = join(PROGRAM_ROOT, ".lux9/old-tools");
 const INSTALLERS = /^(npm|npx|node|nodejs|deno|pip[\d.]*|python.*)$/;
 /** The variables by which this machine reaches its registries. */
@@ -44,6 +48,7 @@ export function toolMissing(tool: Tool): string | undefined {
       return "needs LUX9_OLD_NODE, the path of a Node.js 10";
     }
   }
+  if (tool.name === "deno" && tool.version && !which("npm")) return "needs npm";
   if (tool.name === "pip") {
     if (!findPython(tool.python)) return `needs Python ${tool.python ?? 3}, on PATH or from pyenv`;
     if (!which("pip3")) return "needs pip3";
@@ -95,8 +100,11 @@ async function programsOf(tool: Tool): Promise<Record<string, string>> {
   switch (tool.name) {
     case "none":
       return {};
-    case "deno":
-      return { deno: Deno.execPath() };
+    case "deno": {
+      if (!tool.version) return { deno: Deno.execPath() };
+      const script = `npm pack --silent "${DENO_PACKAGE}@$0" && tar -xzf deno-*.tgz`;
+      return { deno: join(await oldTool("deno", tool.version, script), "package/deno") };
+    }
     case "pip":
       // A version manager's script would not work with another PATH and HOME.
       return {

@@ -1,5 +1,6 @@
 /** A real first start with each tool alone. It downloads from the registries. */
 import assert from "node:assert/strict";
+import { pinned } from "../../cli/pins.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { freshProgram, toolMissing, TOOLS } from "./fresh_program.ts";
@@ -12,7 +13,10 @@ for (const [name, tool] of Object.entries(TOOLS)) {
       inFolder(async (folder) => {
         const program = await freshProgram(folder, tool);
         const first = await program.run(["wasmtime"]);
-        assert.match(first.stderr, /^(lux9: installing .*\n)+lux9: translators run with .*\n$/);
+        const said = first.stderr.replace(/^lux9: .* is Deno 2\.9\.6, so it is not used.*\n/, "");
+        assert.match(said, /^(lux9: installing .*\n)+lux9: translators run with .*\n$/);
+        const { stdout: versions } = await program.run(["version"]);
+        assert.equal(/^deno +(.*)/m.exec(versions)?.[1], pinned("DENO_VERSION"));
         await program.run(["translator", "new", "shout", "--lang", "ts"]);
         const source = "export default (input: Lux9.Input) => input.text().toUpperCase();";
         await Deno.writeTextFile(`${program.env.HOME}/shout/main.ts`, source);

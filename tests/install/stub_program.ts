@@ -13,7 +13,7 @@ export interface StubProgram {
 }
 
 export async function copyLauncher(folder: string): Promise<void> {
-  const parts = ["lux9", "os", "lib", "cli/downloads", "cli/pins.ts"];
+  const parts = ["lux9", "os", "lib", "cli/launcher", "cli/downloads", "cli/pins.ts"];
   await mustRun("cp", ["-r", "--parents", ...parts, folder], { cwd: PROGRAM_ROOT });
   await Deno.writeTextFile(`${folder}/os/no_inspector.ts`, "");
 }

@@ -96,19 +96,13 @@ wheelTest(
   },
 );
 
-Deno.test("lux9 starts without wasmtime, tries again ever more rarely, and at once when pip has come", () =>
+Deno.test("lux9 starts without wasmtime, and tries again only when told to", () =>
   inFolder(async (folder) => {
     const program = await stubProgram(folder);
-    const tries: number[] = [];
-    for (let start = 1; start <= 8; start++) {
-      const { stdout, stderr } = await program.start();
-      assert.equal(stdout, "it runs\n");
-      if (stderr === "") continue;
-      tries.push(start);
-      assert.match(stderr, /translators are off: .* To try again, run lux9 wasmtime\n$/);
-    }
-    assert.deepEqual(tries, [1, 3, 7]);
+    const first = await program.start();
+    assert.equal(first.stdout, "it runs\n");
+    assert.match(first.stderr, /translators are off: .* To try again, run lux9 wasmtime\n$/);
     await program.mock("python3", '[ "$1" = -m ] || { echo no network; exit 1; }');
-    assert.match((await program.start()).stderr, /translators are off: .*needs the network/);
-    assert.match((await program.start({}, "wasmtime")).stderr, /\n {4}no network\n/);
+    assert.deepEqual(await program.start(), { code: 0, stdout: "it runs\n", stderr: "" });
+    assert.match((await program.start({}, "wasmtime")).stderr, /needs the network.*\n {4}no network\n/s);
   }));

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { pinned } from "../../cli/pins.ts";
 import { WASMTIME_SHA256, WASMTIME_VERSION } from "../wasmtime/library.ts";
-import { LAUNCHER } from "../../os/mod.ts";
+import { LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
 
 /** What the launcher calls, but for what may bring pip. */
 const TOOLS = "sh sha256sum readlink mktemp find rm mv ln mkdir cp tail sed grep stat uname chmod cat";
@@ -21,16 +22,16 @@ async function installed(program = `console.log("it runs")`, { ownDeno = false }
     await Deno.mkdir(dir, { recursive: true });
   }
   await Deno.copyFile(LAUNCHER, join(root, "lux9"));
+  await cp(join(PROGRAM_ROOT, "cli/launcher"), join(root, "cli/launcher"), { recursive: true });
   await Deno.writeTextFile(join(root, "deno.json"), "{}");
   await Deno.writeTextFile(join(root, "deno.lock"), "{}");
   await Deno.writeTextFile(join(root, "cli/main.ts"), program);
   await Deno.writeTextFile(join(root, "os/no_inspector.ts"), "");
+  const ready = `.lux9/deno-dir/lux9-ready-${pinned("DENO_VERSION")}`;
   const stamp = `
     for tool in ${TOOLS}; do ln -s "$(command -v $tool)" bin/; done
     { sha256sum <deno.lock; echo https://mirror.invalid/; } >.lux9/deno-dir/npm/lux9-packages
-    { sha256sum <deno.lock; printf '%s\\n' "$DENO" "$DENO"; stat -L -c '%i %s %Y' -- "$DENO"; } >.lux9/deno-dir/lux9-ready-${
-      pinned("DENO_VERSION")
-    }`;
+    { sha256sum <deno.lock; printf '%s\\n' "$DENO" "$DENO"; stat -L -c '%i %s %Y' -- "$DENO"; } >${ready}`;
   const made = await new Deno.Command("sh", {
     args: ["-c", stamp],
     cwd: root,

@@ -13,7 +13,7 @@ export interface Caller {
 }
 
 /**
- * The shell and Deno both change all this, so the launcher saves it first: as base64 in LUX9_CALLER_1, LUX9_CALLER_2 and so on.
+ * The shell and Deno both change all this, so cli/launcher/save_caller.sh saves it first: as base64 in LUX9_CALLER_1, LUX9_CALLER_2 and so on.
  * It is lines as in /proc/PID/status and limits, a NUL, and the bytes of /proc/PID/environ.
  */
 export function callerOf(): Caller {
