@@ -9,6 +9,10 @@
      {"day": "2024-01-02", "n": null, "at": "b"}, {"day": "2024-01-03", "n": 2, "at": "b"}]
   outputFile: testdata/lines.svg
   quiet: true
+- name: times with offsets, long fractions and short fields share one scale
+  with: { width: 500, height: 200 }
+  input: "at,n\n2024-1-3 9:00,1\n2024-01-03t12:00:00+02:00,3\n2024-01-03T11:30:00.123456789012Z,2\n"
+  outputFile: testdata/times.svg
 - name: a text among numbers is refused
   input: "x,y\n1,1\n2,n/a\n3,3\n"
   fails: true

@@ -2,10 +2,14 @@
 
 use std::ops::Range;
 
-use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime};
+use jiff::SignedDuration;
+use jiff::civil::{Date, DateTime};
+use jiff::fmt::strtime;
 use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, Ranged, ValueFormatter};
 
 const DAY: f64 = 86_400.0;
+/// Times are civil ones, since a `Timestamp` ends before 9999-12-31, which tables use for "no end".
+const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 /// In seconds, up to two weeks.
 const TIME_STEPS: [f64; 16] = [
     1.0,
@@ -84,7 +88,8 @@ impl Axis {
 
     fn of_times(low: f64, high: f64, count: usize, are_days: bool) -> Self {
         let least = ((high - low) / count as f64).max(if are_days { DAY } else { 0.0 });
-        let time = |seconds: f64| DateTime::from_timestamp(seconds as i64, 0).unwrap_or_default();
+        let time = |seconds: f64| EPOCH.saturating_add(SignedDuration::from_secs(seconds as i64));
+        let year = |seconds: f64| i32::from(time(seconds).year());
         let (places, format): (Vec<f64>, _) = if let Some(&step) =
             TIME_STEPS.iter().find(|step| **step >= least)
         {
@@ -104,16 +109,17 @@ impl Axis {
             let months = least / (30.5 * DAY);
             let step = [1, 2, 3, 6].into_iter().find(|step| f64::from(*step) >= months);
             let step = step.unwrap_or_else(|| 12 * round_step((months / 12.0).max(1.0)) as i32);
-            let all = (time(low).year() * 12..(time(high).year() + 1) * 12).filter(|month| month % step == 0);
+            let all = (year(low) * 12..(year(high) + 1) * 12).filter(|month| month % step == 0);
             let starts =
-                all.filter_map(|month| NaiveDate::from_ymd_opt(month / 12, month as u32 % 12 + 1, 1));
+                all.filter_map(|month| Date::new((month / 12) as i16, (month % 12 + 1) as i8, 1).ok());
             let places = starts.map(|day| seconds(day.into())).filter(|place| (low..=high).contains(place));
             (places.collect(), if step < 12 { "%Y-%m" } else { "%Y" })
         };
-        Self {
-            range: low..high,
-            ticks: places.into_iter().map(|place| (place, time(place).format(format).to_string())).collect(),
-        }
+        // The day of room around a single date may lie outside the years 0 to 9999.
+        let years = seconds(Date::ZERO.into())..seconds(DateTime::MAX);
+        let places = places.into_iter().filter(|place| years.contains(place));
+        let ticks = places.map(|place| (place, time(place).strftime(format).to_string()));
+        Self { range: low..high, ticks: ticks.collect() }
     }
 }
 
@@ -126,16 +132,33 @@ fn round_step(least: f64) -> f64 {
 /// Of an ISO 8601 date with or without a time. A time with an offset is shown in UTC.
 pub fn seconds_of(text: &str) -> Option<f64> {
     let text = text.trim().replacen(' ', "T", 1);
-    // chrono would take 01-02-03 for the year 1.
+    // jiff would take 01-02-03 for the year 1.
     text.get(..4)
         .filter(|year| year.bytes().all(|byte| byte.is_ascii_digit()) && text[4..].starts_with('-'))?;
-    let zoned = DateTime::parse_from_rfc3339(&text).map(|time| time.naive_utc()).ok();
-    let local = || [":00", "", "T00:00:00"].iter().find_map(|rest| format!("{text}{rest}").parse().ok());
-    zoned.or_else(local).map(seconds)
+    let text = cut_to_milliseconds(text);
+    let local = || {
+        let parse = |rest| DateTime::strptime("%Y -%m -%d T%H :%M :%S%.f", format!("{text}{rest}")).ok();
+        [":00", "", "T00:00:00"].iter().find_map(parse)
+    };
+    zoned_seconds(&text).or_else(|| local().map(seconds))
 }
 
-fn seconds(time: NaiveDateTime) -> f64 {
-    time.and_utc().timestamp_millis() as f64 / 1000.0
+/// jiff refuses a fraction of more than nine digits.
+fn cut_to_milliseconds(text: String) -> String {
+    let Some((whole, rest)) = text.split_once('.') else { return text };
+    let (fraction, zone) = rest.split_at(rest.bytes().take_while(u8::is_ascii_digit).count());
+    format!("{whole}.{fraction:.3}{zone}")
+}
+
+/// RFC 3339 allows `t` and `z`, and ISO 8601 the minus sign.
+fn zoned_seconds(text: &str) -> Option<f64> {
+    let text = text.to_ascii_uppercase().replace('Z', "+00:00").replace('−', "-");
+    let time = strtime::parse("%Y-%m-%dT%H:%M:%S%.f%:z", text).ok()?;
+    Some(seconds(time.to_datetime().ok()?) - f64::from(time.offset()?.seconds()))
+}
+
+fn seconds(time: DateTime) -> f64 {
+    time.duration_since(EPOCH).as_millis() as f64 / 1000.0
 }
 
 impl Ranged for Axis {

@@ -1,6 +1,7 @@
 //! A cell's value as text: amounts with all their digits and no format, dates and times as in ISO 8601.
 
-use chrono::{Datelike, NaiveDate, TimeDelta};
+use jiff::SignedDuration;
+use jiff::civil::Date;
 
 use crate::format::{Format, Style, code_text};
 
@@ -73,11 +74,11 @@ fn date(days: f64, epoch: Epoch) -> Option<(String, Kind)> {
         return Some((clock(total), Kind::Other));
     }
     let epoch = match epoch {
-        Epoch::Mac1904 => NaiveDate::from_ymd_opt(1904, 1, 1),
-        Epoch::Excel1900 if (0.0..60.0).contains(&days) => NaiveDate::from_ymd_opt(1899, 12, 31),
-        _ => NaiveDate::from_ymd_opt(1899, 12, 30),
+        Epoch::Mac1904 => Date::constant(1904, 1, 1),
+        Epoch::Excel1900 if (0.0..60.0).contains(&days) => Date::constant(1899, 12, 31),
+        _ => Date::constant(1899, 12, 30),
     };
-    let day = epoch?.checked_add_signed(TimeDelta::try_days(total.div_euclid(DAY_MS))?)?;
+    let day = epoch.checked_add(SignedDuration::from_hours(total.div_euclid(DAY_MS) * 24)).ok()?;
     (1..=9999).contains(&day.year()).then(|| match total.rem_euclid(DAY_MS) {
         0 => (day.to_string(), Kind::Date),
         time => (format!("{day} {}", clock(time)), Kind::DateAndTime),
