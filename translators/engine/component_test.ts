@@ -70,6 +70,13 @@ engineTest({
       }
     });
 
+    await t.step("a component that passes a component to another is refused", async () => {
+      const module = wat(`(component (component $given) (component $taker (import "c" (component)))
+        (instance (instantiate $taker (with "c" (component $given)))))`);
+      const { failure } = await run("", { module });
+      assert.match(failure!.error.message, /passes components/);
+    });
+
     await t.step("a core module catches an exception, and an uncaught one is a trap", async () => {
       const body =
         "(block $caught (try_table (catch_all $caught) (throw $oops)) unreachable) (call $proc_exit (i32.const 7))";

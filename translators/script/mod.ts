@@ -14,6 +14,7 @@ export {
 export { isPythonModule, pythonModule, pythonPartsOf } from "./python_module.ts";
 export { splitInterpreter } from "./split_interpreter.ts";
 export { findUnboundedBuiltin } from "./component_builtins.ts";
+export { findPassedComponent } from "./passed_components.ts";
 export {
   PACKED_BYTES_MAX,
   type PackedFile,

@@ -12,6 +12,11 @@ export const TABLES_MAX = 4;
 export const INSTANCES_MAX = 64;
 /** Also from a host call out of a full stack there must be room for JavaScript: in a Worker, V8 has about 1 MiB in all. */
 const STACK_BYTES_MAX = 256 * 1024;
+/**
+ * Wasmtime before 51.0.1 miscompiles a function whose frame has this size (RUSTSEC-2026-0634). It still counts the size
+ * correctly, so on a smaller stack the function traps before its first instruction.
+ */
+const MISCOMPILED_FRAME_BYTES = 64 * 1024 * 1024;
 /** How much of a memory slot stays resident between runs, cleared instead of unmapped. The heap of js begins above 2 MiB. */
 const RESIDENT_BYTES = 4 * 1024 * 1024;
 /** Wasmtime reserves 4 GiB and guard pages for each memory, so that compiled code needs no bounds checks. */
@@ -27,10 +32,10 @@ export interface Settings {
   readonly mapped?: boolean | undefined;
 }
 
-/** Whatever changes compiled code is in here: compiled modules are kept under it. */
+/** Compiled modules are kept under this text. Raise its number when a setting changes, or when more modules are refused. */
 export function fingerprint({ metered, mapped }: Settings): string {
   const kind = mapped ? "mapped 1" : metered ? "metered" : "not metered";
-  return `wasmtime ${WASMTIME_VERSION}, settings 3, ${kind}`;
+  return `wasmtime ${WASMTIME_VERSION}, settings 4, ${kind}`;
 }
 
 /**
@@ -47,6 +52,9 @@ export function newEngine(
   storesMax: number,
   { stackBytes = STACK_BYTES_MAX, creator }: { stackBytes?: number; creator?: MemoryCreator } = {},
 ): Owned {
+  if (stackBytes >= MISCOMPILED_FRAME_BYTES) {
+    throw new RangeError(`A stack of ${stackBytes} bytes must be smaller than ${MISCOMPILED_FRAME_BYTES}`);
+  }
   const config = new Owned("configuration", native.wasm_config_new(), () => {});
   const c = config.ptr();
   native.wasmtime_config_epoch_interruption_set(c, true);
@@ -58,6 +66,7 @@ export function newEngine(
   native.wasmtime_config_wasm_relaxed_simd_deterministic_set(c, true);
   native.wasmtime_config_wasm_threads_set(c, false);
   // With this on, wasmtime 50 traps in any host call that borrows two handles, such as a component's rename.
+  // RUSTSEC-2026-0641 needs it too.
   native.wasmtime_config_concurrency_support_set(c, false);
   native.wasmtime_config_shared_memory_set(c, false);
   native.wasmtime_config_wasm_gc_set(c, false);

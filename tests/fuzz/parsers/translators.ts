@@ -7,6 +7,7 @@ import { NineError } from "../../../os/mod.ts";
 import { Exclusion } from "../../../translators/recipe/exclusion.ts";
 import { Naming, namingMistake } from "../../../translators/recipe/naming.ts";
 import {
+  findPassedComponent,
   findUnboundedBuiltin,
   isPythonModule,
   packFiles,
@@ -51,6 +52,11 @@ export const TRANSLATORS: Readonly<Record<string, Parser>> = {
     findUnboundedBuiltin,
     COMPONENT,
     Buffer.concat([COMPONENT_HEAD, section(4, COMPONENT)]),
+  ),
+  "instances and aliases of components": ofBytes(
+    findPassedComponent,
+    Buffer.concat([COMPONENT_HEAD, section(5, [2, 0, 0, 1, 1, 0x61, 1, 0, 1, 1, 0, 1, 0x61, 1, 0])]),
+    Buffer.concat([COMPONENT_HEAD, section(6, [2, 1, 0, 0, 1, 0x61, 4, 2, 1, 0])]),
   ),
   "modules in Python": ofBytes(
     (bytes) => isPythonModule(bytes) && pythonPartsOf(bytes),

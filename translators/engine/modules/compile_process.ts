@@ -21,6 +21,7 @@ import {
   type Settings,
 } from "../../wasmtime/mod.ts";
 import {
+  findPassedComponent,
   findUnboundedBuiltin,
   isComponent,
   isCoreModule,
@@ -36,6 +37,8 @@ export interface CompileOrder extends Settings {
   /** With a length, it comes by standard input. */
   module: { path: string } | { length: number };
   bytesMax: number;
+  /** Of the compiled module. */
+  codeBytesMax: number;
   /** An empty file. */
   into: string;
   cpuSeconds: number;
@@ -105,6 +108,12 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
   }
   if (typeof compiled === "string") return { kind: "no entry", message: compiled };
   const { code } = compiled;
+  if (code.length > order.codeBytesMax) {
+    return {
+      kind: "invalid",
+      message: `The module compiles to ${code.length} bytes; the limit is ${order.codeBytesMax}`,
+    };
+  }
   try {
     using file = Deno.openSync(order.into, { write: true });
     for (const part of [compiledHead(compiled), code]) {
@@ -124,7 +133,7 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
 function compileCommand(native: Native, engine: Owned, wasm: Uint8Array<ArrayBuffer>): Compiled | string {
   if (isComponent(wasm)) {
     using component = Component.compile(native, engine.ptr(), wasm);
-    const problem = findUnboundedBuiltin(wasm) ?? component.findProblem();
+    const problem = findUnboundedBuiltin(wasm) ?? findPassedComponent(wasm) ?? component.findProblem();
     return problem ?? { kind: "component", code: component.serialize() };
   }
   using module = compileModule(native, engine, wasm);

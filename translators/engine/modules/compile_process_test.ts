@@ -8,26 +8,39 @@ import { findLibrary } from "../../wasmtime/mod.ts";
 import { command, engineTest, source, testEngine } from "../testing/fixture.ts";
 import type { CompileOrder } from "./compile_process.ts";
 
+/** What the process prints for an empty command. Its disk is full. */
+function compileWith(more: Partial<CompileOrder>): string {
+  const { hash, bytes } = command("");
+  const order: CompileOrder = {
+    library: findLibrary(),
+    metered: false,
+    hash,
+    module: { length: bytes.length },
+    bytesMax: bytes.length,
+    codeBytesMax: 1024 ** 2,
+    into: "/dev/full",
+    cpuSeconds: 60,
+    dataBytes: 3 * 1024 ** 3,
+    ...more,
+  };
+  const program = fileURLToPath(new URL("./compile_process.ts", import.meta.url));
+  return spawnSync(Deno.execPath(), ["run", "-A", program, JSON.stringify(order)], {
+    input: bytes,
+    encoding: "utf8",
+  }).stdout;
+}
+
 engineTest({
   name: "a full disk is no crash of the compiler, which would count against the module",
   fn() {
-    const { hash, bytes } = command("");
-    const order: CompileOrder = {
-      library: findLibrary(),
-      metered: false,
-      hash,
-      module: { length: bytes.length },
-      bytesMax: bytes.length,
-      into: "/dev/full",
-      cpuSeconds: 60,
-      dataBytes: 3 * 1024 ** 3,
-    };
-    const program = fileURLToPath(new URL("./compile_process.ts", import.meta.url));
-    const { stdout } = spawnSync(Deno.execPath(), ["run", "-A", program, JSON.stringify(order)], {
-      input: bytes,
-      encoding: "utf8",
-    });
-    assert.match(stdout, /"disk full".*No space left/);
+    assert.match(compileWith({}), /"disk full".*No space left/);
+  },
+});
+
+engineTest({
+  name: "too much machine code is refused before it is stored",
+  fn() {
+    assert.match(compileWith({ codeBytesMax: 100 }), /"invalid".*compiles to \d+ bytes; the limit is 100"/);
   },
 });
 

@@ -11,6 +11,8 @@ const PROGRAM = new URL("./compile_process.ts", import.meta.url);
 const PRINTED_BYTES_MAX = 32 * 1024;
 /** Reading a module and starting take some of both; a hostile module gets no more than this for itself. */
 const DATA_BYTES_MAX = 3 * 1024 ** 3;
+/** Wasmtime before 51.0.1 miscompiles jumps across 2 GiB of machine code (RUSTSEC-2026-0637). */
+const CODE_BYTES_MAX = 1024 ** 3;
 /**
  * The budget ends a compilation that would never finish. It counts processor time, so a busy machine uses up no more of it than
  * an idle one. A slow core needs about 3 seconds for each MiB.
@@ -69,6 +71,7 @@ export class Compiler {
         hash: source.hash,
         module: "path" in source ? { path: resolve(source.path) } : { length },
         bytesMax: moduleBytesMax,
+        codeBytesMax: CODE_BYTES_MAX,
         into,
         // Of all its threads together.
         cpuSeconds: compileSecondsMax ??
