@@ -30,8 +30,6 @@ export function infoOf(doc: Backend, id: string, heads?: Heads): { type: string;
     return doc.objInfo(id, heads);
   } catch (thrown) {
     if (thrown instanceof RangeError) return undefined;
-    // Automerge panics if the object is in a list item that the version lacks, and no item follows. The read has changed nothing.
-    if (heads && (thrown as Error)?.name === "PanicError") return { type: doc.objInfo(id).type };
     throw thrown;
   }
 }

@@ -12,7 +12,6 @@ import { GOSSIP_BYTES_MAX, type Verdict } from "../types.ts";
 import type { Components } from "./components.ts";
 import { PeerScore } from "./peer_score.ts";
 import { keyOf } from "./peer_ids.ts";
-import { batchWindowUpdates } from "./window_updates.ts";
 
 /** The most messages of one neighbour that wait for the main isolate's verdict, their bytes, and for how long. */
 const WAITING = { messages: 1024, bytes: 8 * 1024 * 1024, ms: 10_000 };
@@ -183,7 +182,6 @@ export class Gossip {
       return stream.abort(new Error("The peer is muted"));
     }
     this.#add(connection);
-    batchWindowUpdates(stream);
     this.#router.createInboundStream(peer, stream);
   }
 

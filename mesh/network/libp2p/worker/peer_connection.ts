@@ -17,8 +17,8 @@ const BUSY = /^\/(?:lux9\/stream|libp2p\/circuit\/relay)\//;
 const GREETING_HEAD_BYTES = 9;
 const GREET_MS = 10_000;
 /**
- * A heartbeat is a frame of Noise with the length 0, which js-libp2p skips. A byte on a stream costs twice as much: it
- * passes the cipher and Yamux, and is answered by a window update.
+ * A heartbeat is a frame of Noise with the length 0, which js-libp2p skips. A byte on a stream costs more: it
+ * passes the cipher and Yamux.
  */
 const EMPTY_FRAME = Uint8Array.of(0, 0);
 /** A node has missed three heartbeats when a fourth beat begins. Other peers send none, and only answer pings. */
