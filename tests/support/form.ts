@@ -7,10 +7,8 @@ const FORM = Deno.env.get("LUX9_TEST_FORM");
 /** Whether the slow tests and steps of a file are left out. */
 export const IS_SHORT: boolean = FORM === "short";
 
-/** Declares a test that the short form leaves out. The file's other tests must still check its main promise. */
-export function slowTest(name: string, run: (t: Deno.TestContext) => void | Promise<void>): void {
-  if (!IS_SHORT) Deno.test(name, run);
-}
+/** `Deno.test` for a test that the short form leaves out. The file's other tests must still check its main promise. */
+export const slowTest = (IS_SHORT ? () => {} : Deno.test) as typeof Deno.test;
 
 /** Runs a step that the short form leaves out, so no other step may depend on it. */
 export async function slowStep(

@@ -41,7 +41,7 @@ for (const file of ["compose.yaml", "ansible.yaml", "cloudformation.yaml", "carg
           text = saved;
         }
       }),
-      { numRuns: 60 },
+      { seed: 1, numRuns: 60 },
     );
   });
 }
