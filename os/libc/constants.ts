@@ -104,6 +104,7 @@ export const SOCKET_OPTION = {
   SO_KEEPALIVE: [1, 9],
   SO_LINGER: [1, 13],
   SO_RCVLOWAT: [1, 18],
+  SO_ACCEPTCONN: [1, 30],
   TCP_NODELAY: [6, 1],
   TCP_KEEPIDLE: [6, 4],
   TCP_KEEPINTVL: [6, 5],

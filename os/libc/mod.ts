@@ -12,6 +12,7 @@ export {
   connectUnix,
   descriptorOf,
   duplicateSocket,
+  listenerAt,
   peerOf,
   resetConnection,
   setSocketOption,

@@ -68,6 +68,15 @@ export function* socketsAt(address: Deno.NetAddr): Generator<number> {
   }
 }
 
+/** The descriptor of a listener that this thread owns and has not duplicated. */
+export function listenerAt(address: Deno.NetAddr): number | undefined {
+  const isListening = new Int32Array(1);
+  return socketsAt(address).find((fd) =>
+    c.getsockopt(fd, ...SOCKET_OPTION.SO_ACCEPTCONN, isListening, Uint32Array.of(4)) === 0 &&
+    isListening[0] === 1
+  );
+}
+
 /** The other end of a TCP socket. Undefined unless it is connected. */
 export function peerOf(fd: number): Endpoint | undefined {
   if (!readPeer(fd)) return undefined;

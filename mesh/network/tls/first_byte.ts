@@ -1,7 +1,11 @@
 /**
  * Tells libp2p from TLS on one port. Deno starts the TLS handshake of every accepted socket in a task of its own, which cannot
- * be cancelled and would read libp2p's first bytes. It reads only when epoll reports data, though, and epoll reports nothing
- * below the socket's low-water mark. So accepted sockets inherit a high mark, and it is lowered once the first byte is known.
+ * be cancelled and would read libp2p's first bytes. So this module must see them before that task does.
+ *
+ * - The task's first read comes in the event loop's next turn. If `accept` finds a connection waiting, its caller runs before
+ *   that. So Deno gets the listening socket only for the moment of that call, and never accepts later by itself.
+ * - If that read finds nothing, the task waits for epoll, which reports nothing below the socket's low-water mark. So accepted
+ *   sockets inherit a high mark, and it is lowered once the first byte is known.
  */
 import { pause } from "../../../lib/async/pause.ts";
 import {
@@ -9,6 +13,7 @@ import {
   c,
   descriptorOf,
   F_DUPFD_CLOEXEC,
+  listenerAt,
   MSG_DONTWAIT,
   MSG_PEEK,
   OPEN,
@@ -17,7 +22,6 @@ import {
   SOCKET_OPTION,
 } from "../../../os/libc/mod.ts";
 import { NineError } from "../../../os/mod.ts";
-import { withSocket } from "./sockets.ts";
 
 /** multistream-select begins with the length of "/multistream/1.0.0\n". TLS begins with 22. */
 const MULTISTREAM = 19;
@@ -27,12 +31,51 @@ const HELD_BYTES = 8192;
 const DEFER_SECONDS = 1;
 const POLL_MS_MAX = 200;
 
-/** Prepares a listener for `sortSocket`, and says whether it could. */
-export function holdFirstBytes(listener: Deno.Addr): boolean {
-  return withSocket(listener, undefined, (fd) => {
-    setSocketOption(fd, SOCKET_OPTION.TCP_DEFER_ACCEPT, DEFER_SECONDS);
-    return setSocketOption(fd, SOCKET_OPTION.SO_RCVLOWAT, HELD_BYTES);
-  });
+/** A TLS listener whose connections `sortSocket` can still take from Deno. */
+export class SharedListener {
+  #isClosed = false;
+
+  private constructor(
+    readonly listener: Deno.TlsListener,
+    /** Deno's descriptor of the listener. It is `standIn` except during the call of `accept`. */
+    readonly fd: number,
+    readonly socket: number,
+    readonly standIn: number,
+  ) {}
+
+  /** Takes the listener over, or returns undefined if it cannot. */
+  static of(listener: Deno.TlsListener): SharedListener | undefined {
+    const fd = listenerAt(listener.addr);
+    const swap = fd === undefined ? undefined : swapInStandIn(fd);
+    if (fd === undefined || swap === undefined) return undefined;
+    setSocketOption(swap.socket, SOCKET_OPTION.TCP_DEFER_ACCEPT, DEFER_SECONDS);
+    setSocketOption(swap.socket, SOCKET_OPTION.SO_RCVLOWAT, HELD_BYTES);
+    return new SharedListener(listener, fd, swap.socket, swap.standIn);
+  }
+
+  /** Pass the connection to `sortSocket` before the event loop gets its next turn. */
+  async accept(): Promise<Deno.TlsConn> {
+    while (true) {
+      c.dup3(this.socket, this.fd, OPEN.CLOEXEC);
+      const accepting = this.listener.accept();
+      c.dup3(this.standIn, this.fd, OPEN.CLOEXEC);
+      try {
+        return await accepting;
+      } catch (thrown) {
+        // epoll watches the socket, not the number. So a new connection has woken Deno, which tried the stand-in.
+        if ((thrown as { code?: string }).code !== "EINVAL" || this.#isClosed) throw thrown;
+      }
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    // Deno removes the socket from epoll by its number, so it must be back for that.
+    c.dup3(this.socket, this.fd, OPEN.CLOEXEC);
+    c.close(this.socket);
+    c.close(this.standIn);
+    this.listener.close();
+  }
 }
 
 /**
@@ -51,16 +94,12 @@ export async function sortSocket(conn: Deno.TlsConn, signal: AbortSignal): Promi
   setSocketOption(fd, SOCKET_OPTION.SO_RCVLOWAT, 1);
 }
 
-/** Ends Deno's handshake task by letting it read from an unconnected socket, which stands in under the descriptor's number. */
+/** Ends Deno's handshake task by letting it read from a stand-in. */
 async function takeFromDeno(conn: Deno.TlsConn, fd: number): Promise<number> {
-  const socket = c.fcntl(fd, F_DUPFD_CLOEXEC, 0);
-  const standIn = c.socket(AF_UNIX, SOCK_STREAM | OPEN.NONBLOCK | OPEN.CLOEXEC, 0);
-  const isSwapped = socket >= 0 && standIn >= 0 && c.dup3(standIn, fd, OPEN.CLOEXEC) === fd;
-  if (standIn >= 0) c.close(standIn);
-  if (!isSwapped) {
-    if (socket >= 0) c.close(socket);
-    throw new NineError("EMFILE", "No descriptor is left for a connection of libp2p");
-  }
+  const swap = swapInStandIn(fd);
+  if (swap === undefined) throw new NineError("EMFILE", "No descriptor is left for a connection of libp2p");
+  const { socket, standIn } = swap;
+  c.close(standIn);
   // epoll watches the socket, not the number, so this wakes the task.
   setSocketOption(socket, SOCKET_OPTION.SO_RCVLOWAT, 1);
   await conn.handshake().catch(() => {});
@@ -68,4 +107,13 @@ async function takeFromDeno(conn: Deno.TlsConn, fd: number): Promise<number> {
   c.dup3(socket, fd, OPEN.CLOEXEC);
   conn.close();
   return socket;
+}
+
+/** Puts an unconnected socket under the number `fd`. Returns new descriptors of both sockets, or undefined if none are left. */
+function swapInStandIn(fd: number): { socket: number; standIn: number } | undefined {
+  const socket = c.fcntl(fd, F_DUPFD_CLOEXEC, 0);
+  const standIn = c.socket(AF_UNIX, SOCK_STREAM | OPEN.NONBLOCK | OPEN.CLOEXEC, 0);
+  if (socket >= 0 && standIn >= 0 && c.dup3(standIn, fd, OPEN.CLOEXEC) === fd) return { socket, standIn };
+  if (socket >= 0) c.close(socket);
+  if (standIn >= 0) c.close(standIn);
 }

@@ -59,3 +59,29 @@ Deno.test("Listener: hands over a socket of libp2p untouched, and serves TLS bes
   assert.equal(await silent.read(new Uint8Array(1)), null);
   await listener.close();
 });
+
+Deno.test("Listener: hands over each socket of a burst untouched, and frees its port", async () => {
+  const count = 300;
+  const firstBytes: number[] = [];
+  const listener = new Listener("127.0.0.1", 0, {
+    identity: new Identity(newSecretKey()),
+    lobby: new Lobby({ total: count, perHost: count }),
+    proofMs: 60_000,
+    judge: () => undefined,
+    take: (_key, _kind, stream) => stream.close(),
+    report: ({ message }) => assert.fail(message),
+    onLibp2p(fd) {
+      firstBytes.push(c.recv(fd, new Uint8Array(100), 100, MSG_DONTWAIT));
+      return Promise.resolve();
+    },
+  });
+  const address = { hostname: "127.0.0.1", port: listener.port };
+  await Promise.all(Array.from({ length: count }, async () => {
+    using client = await Deno.connect(address);
+    await client.write(HELLO);
+    assert.equal(await client.read(new Uint8Array(1)), null, "No alert of TLS comes");
+  }));
+  assert.deepEqual(firstBytes, Array(count).fill(HELLO.length));
+  await listener.close();
+  Deno.listen(address).close();
+});

@@ -5,7 +5,7 @@ import { type ErrnoName, formatAddress, NineError, reasonOf } from "../../../9p/
 import { onAbort } from "../../../lib/async/or_aborted.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { c, SHUT_RDWR } from "../../../os/libc/mod.ts";
-import { holdFirstBytes, sortSocket } from "./first_byte.ts";
+import { SharedListener, sortSocket } from "./first_byte.ts";
 import type { Identity } from "./identity.ts";
 import { escapeText } from "../../../lib/text/escape.ts";
 import type { Lobby } from "./lobby.ts";
@@ -61,17 +61,17 @@ const REST_MS = 100;
 
 /** A port at which members connect, by TLS or by libp2p. */
 export class Listener {
-  readonly #listener: Deno.TlsListener;
+  readonly #listener: Deno.TlsListener | SharedListener;
   readonly #accepting: Promise<void>;
-  readonly #isShared: boolean;
   readonly port: number;
   #isClosed = false;
 
   /** Throws EBUSY for a port that is taken, EACCES for one that this user may not take, else EINVAL with the reason. */
   constructor(readonly host: string, port: number, readonly options: ListenOptions) {
     const { identity } = options;
+    let listener: Deno.TlsListener;
     try {
-      this.#listener = Deno.listenTls({
+      listener = Deno.listenTls({
         hostname: host,
         port,
         cert: identity.certificate,
@@ -81,15 +81,15 @@ export class Listener {
       const [errno, reason] = whyNotBound(thrown);
       throw new NineError(errno, `Cannot listen for members at tcp!${host}!${port}: ${reason}`);
     }
-    this.port = (this.#listener.addr as Deno.NetAddr).port;
-    tuneSocket(this.#listener.addr);
-    this.#isShared = options.onLibp2p !== undefined && holdFirstBytes(this.#listener.addr);
+    this.port = listener.addr.port;
+    tuneSocket(listener.addr);
+    this.#listener = (options.onLibp2p && SharedListener.of(listener)) ?? listener;
     this.#accepting = this.#accept();
   }
 
   async close(): Promise<void> {
+    if (!this.#isClosed) this.#listener.close();
     this.#isClosed = true;
-    this.#listener.close();
     await this.#accepting;
   }
 
@@ -122,7 +122,7 @@ export class Listener {
   }
 
   async #admit(stream: TlsStream, evicted: AbortSignal): Promise<void> {
-    const fd = this.#isShared ? await sortSocket(stream.conn, evicted) : undefined;
+    const fd = this.#listener instanceof SharedListener ? await sortSocket(stream.conn, evicted) : undefined;
     using _listener = onAbort(evicted, () => fd === undefined ? stream.close() : c.shutdown(fd, SHUT_RDWR));
     if (fd === undefined) return await this.#prove(stream);
     try {
