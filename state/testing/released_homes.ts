@@ -116,6 +116,21 @@ export function withServingHome(act: (folder: string) => Promise<void>): Promise
   return withUnpacked("serving_home_of_9dcc34f33", act);
 }
 
+/**
+ * A small folder as 0d411c899 left it at /srv/used, with two nodes of one mesh that both had the address 10.9.0.1:
+ *
+ * - `home` is the admin alpha. It syncs the folder `plans` with /data/plans, and backs up `data` to the vault `usb`, which `paper-key` opens.
+ * - In the snapshot `then`, `garden.md` says "one" and `gone.md` exists. Now `garden.md` says "two".
+ * - alpha has the server kv, and the document /docs/card.json with an application's types and one open conflict.
+ * - `beta` takes the translators that alpha publishes. It has got `shout`, and was away when alpha published `hush`, whose clock is fixed.
+ * - The lock `door` was taken and released.
+ *
+ * History lasts 100 years. Logs, caches and the fillers `reserve` and `rights.reserve` are left out.
+ */
+export function withPublishingHome(act: (folder: string) => Promise<void>): Promise<void> {
+  return withUnpacked("publishing_home_of_0d411c899", act);
+}
+
 /** The large files in the used home of f96febb5: 1.2 MB that compress well, with no two equal chunks. */
 export function largeText(word: string): string {
   return Array.from({ length: 300 }, (_, i) => `${"".padEnd(3999, `${word} ${i} `)}\n`).join("");

@@ -6,12 +6,9 @@ import { mustRun, run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { TestNode } from "../support/node.ts";
 import { until } from "../support/slowness.ts";
-import { atPlace, besideNode, PLACE, placeMissing } from "./original_place.ts";
+import { atPlaceAndAddress, besideNode, inNamespacesOf, PLACE, placeMissing } from "./original_place.ts";
 
 const WAIT_MS = 60_000;
-/** The nodes look for each other at the address that they had. */
-const ADD_ADDRESS = `ip link add eth0 type veth peer name eth1; ip address add 10.9.0.1/24 dev eth0
-for link in lo eth0 eth1; do ip link set $link up; done; exec "$@"`;
 
 interopTest(
   "the homes of 9dcc34f33 go on",
@@ -22,8 +19,8 @@ interopTest(
 async function checkHomes(t: Deno.TestContext, folder: string): Promise<void> {
   const start = (home: string, before: string[]) =>
     TestNode.start({ home: `${folder}/${home}`, data: "volume", env: { HOME: `${PLACE}/user` }, before });
-  await using alpha = await start("home", [...atPlace(folder), "sh", "-ec", ADD_ADDRESS, "sh"]);
-  const besideAlpha = [which("nsenter")!, `--target=${alpha.pid}`, "--mount", "--net"];
+  await using alpha = await start("home", atPlaceAndAddress(folder));
+  const besideAlpha = inNamespacesOf(alpha);
   await using tree = await Tree.dial(alpha.socket);
   const lux9 = (...words: string[]) => mustRun("nsenter", besideNode(alpha, words));
 

@@ -61,7 +61,8 @@ export async function checkUsedDocuments(t: Deno.TestContext, tree: Tree): Promi
   });
 }
 
-function checkTypes({ doc }: Client, visits: number): void {
+/** The card in the home of 0d411c899 has the same types. */
+export function checkTypes({ doc }: Client, visits: number): void {
   assert.ok(Automerge.isCounter(doc.visits) && Automerge.isImmutableString(doc.code));
   assert.equal(doc.visits.value, visits);
   assert.deepEqual(doc.due, new Date(DUE));
