@@ -20,6 +20,6 @@ interopTest(
       const oldRefusal = async () => (await old.wayBack(new old.VersionsFolder(home), state)).refusal;
       assert.equal(await oldRefusal(), undefined);
       await recordWayBack(versions, state);
-      assert.match(await oldRefusal() ?? "", /0\.4\.0 is older than 0\.6\.0/);
+      assert.match(await oldRefusal() ?? "", /0\.4\.0 is older than 0\.7\.0/);
     }),
 );

@@ -4,7 +4,7 @@ import { readdirSync } from "node:fs";
 import * as Automerge from "@automerge/automerge";
 import { largeText } from "../../state/testing/released_homes.ts";
 import { Client, idOf } from "../documents/client.ts";
-import { mustRun } from "../interop/command.ts";
+import { mustRun, run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Files } from "../mesh/files.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
@@ -31,13 +31,15 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
   await last.run("join", (await today.run("invite")).trim(), "--name", "last");
   const pairs = [[today, last], [last, today]];
 
-  await test.step("it has no verdict, fails no check, and is not troubled by one", async () => {
-    await until("it is there", async () => await today.wayTo("last") === "direct", WAIT_MS);
-    assert.match(await today.run("mesh", "status", "--check"), /^\? last +unknown/m);
-    await last.run("status", "--check");
-    assert.doesNotMatch(await last.run("cat", "/log/errors"), /report/);
-    const withNewCommand = ["--home", last.home, "mesh", "status"];
-    assert.match(await mustRun(LAUNCHER, withNewCommand), /this node is last/);
+  await test.step("each gives the other its verdict, and answers the other's commands", async () => {
+    for (const [asker, other] of pairs) {
+      await until("it is there", async () => await asker.wayTo(other.name) === "direct", WAIT_MS);
+      let verdicts = "";
+      await until(() => `${other.name} reports: ${verdicts}`, async () => {
+        verdicts = await mustRun(other.launcher, ["--home", asker.home, "mesh", "status", "--check"]);
+        return new RegExp(`^ +${other.name} +ok`, "m").test(verdicts);
+      }, WAIT_MS);
+    }
   });
 
   await test.step("each makes a first copy of the others' volumes", async () => {
@@ -81,28 +83,20 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
     }
   });
 
-  await test.step("a lock passes files on from a holder of the previous release, which stores the notes too", async () => {
-    const put = (node: LabNode, text: string) => {
-      const script = `echo ${text} | ${node.launcher} --home ${node.home} put - /vol/today/number`;
-      return node.run("lock", "--wait", "60s", "number", "--", "sh", "-c", script);
-    };
-    await put(today, "1");
-    assert.match(await last.run("cat", "--final", "/agreed/.locks/number"), /"spans"/);
-    await until(
-      "the number arrives",
-      async () => (await last.try("cat", "/vol/today/number")).out === "1\n",
-      WAIT_MS,
-    );
-    await put(last, "2");
-    const cat = [today.launcher, "--home", today.home, "cat", "/vol/today/number"];
-    assert.equal(await today.run("lock", "number", "--", ...cat), "2\n");
-    assert.match(await last.run("cat", "--final", "/agreed/.locks/number"), /"caughtUp"/);
-    await today.run("rm", "/vol/today/number");
+  await test.step("a lock passes files on, both ways", async () => {
+    for (const [writer, reader] of pairs) {
+      const script = `echo ${writer.name} | ${writer.launcher} --home ${writer.home} put - /vol/today/turn`;
+      await writer.run("lock", "--wait", "60s", "turn", "--", "sh", "-c", script);
+      const cat = [reader.launcher, "--home", reader.home, "cat", "/vol/today/turn"];
+      assert.equal(await reader.run("lock", "--wait", "60s", "turn", "--", ...cat), `${writer.name}\n`);
+      assert.match(await reader.run("cat", "--final", "/agreed/.locks/turn"), /"spans"/);
+    }
+    await today.run("rm", "/vol/today/turn");
   });
 
   await test.step({
-    name: "each mounts a folder that the other serves",
-    ignore: rigMissing() !== undefined,
+    name: "each mounts a folder that the other serves, and locks its files",
+    ignore: rigMissing() !== undefined || !which("flock"),
     async fn() {
       for (const [server, client] of pairs) {
         const [served, mounted] = ["served", "mounted"].map((name) => `${server.home}-${name}`);
@@ -116,6 +110,11 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
           assert.equal(await Deno.readTextFile(`${mounted}/there`), server.name);
           await Deno.writeTextFile(`${mounted}/here`, client.name);
           assert.equal(await Deno.readTextFile(`${served}/here`), client.name);
+          for (const [holder, other] of [[mounted, served], [served, mounted]]) {
+            const inner = ["flock", "--nonblock", "--conflict-exit-code=75", `${other}/here`, "true"];
+            assert.equal((await run("flock", ["--wait=60", `${holder}/here`, ...inner])).code, 75, holder);
+            await mustRun("flock", ["--wait=60", `${other}/here`, "true"]);
+          }
         } finally {
           await mustRun(client.launcher, ["umount", mounted]);
         }

@@ -16,8 +16,10 @@ export const GUEST_RELEASE = "48337fb4";
 export const THIN_RELEASE = "f96febb5";
 /** Version 0.5.0, the first release with prepared scripts, and with backups that record their exclusions. */
 export const PREPARE_RELEASE = "8100a91e4";
-/** Version 0.6.0. Today's nodes work in one mesh with it, and it can update itself to today's program. */
-export const PREVIOUS_RELEASE = "9dcc34f33";
+/** Version 0.6.0, the last release that today's nodes refuse. */
+export const TOO_OLD_RELEASE = "9dcc34f33";
+/** Version 0.7.0. Today's nodes work in one mesh with it, and it can update itself to today's program. */
+export const PREVIOUS_RELEASE = "0d411c899";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 

@@ -5,17 +5,17 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { until } from "../support/slowness.ts";
-import { PREPARE_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+import { releaseMissing, TOO_OLD_RELEASE, unpackRelease } from "./program.ts";
 
 const WAIT_MS = 45_000;
 
 interopTest(
-  "a node of 0.5.0 is refused by name, and keeps its membership and its unsent changes",
-  await releaseMissing(PREPARE_RELEASE) ?? await networkMissing(),
+  "a node of 0.6.0 is refused by name, and keeps its membership and its unsent changes",
+  await releaseMissing(TOO_OLD_RELEASE) ?? await networkMissing(),
   async (t) => {
     await using lab = await Lab.start([]);
     const { folder } = lab.network;
-    const launcher = await unpackRelease(PREPARE_RELEASE, folder);
+    const launcher = await unpackRelease(TOO_OLD_RELEASE, folder);
     for (const name of ["desk", "attic"]) {
       await lab.network.add(name);
       await lab.add(name, { launcher });
@@ -42,11 +42,11 @@ interopTest(
       await put(attic, "unsent");
       await put(desk, "unseen");
       const refusal =
-        /attic.*runs Lux9 0\.5\.0, and this node needs 0\.6\.0 or later\. Install the new version over it/;
+        /attic.*runs Lux9 0\.6\.0, and this node needs 0\.7\.0 or later\. Install the new version over it/;
       await until("desk refuses attic", async () => refusal.test(await desk.run("mesh", "peers")), WAIT_MS);
       assert.match((await desk.try("mesh", "ping", "attic")).err, refusal);
       const summary = await desk.try("status", "--wait", "--check");
-      assert.match(summary.out, /version of attic.* is 0\.5\.0.*install the new version over it/);
+      assert.match(summary.out, /version of attic.* is 0\.6\.0.*install the new version over it/);
       assert.equal(summary.code, 1, summary.out);
       assert.equal((await attic.try("status", "--check")).code, 1);
       for (const path of ["/data/unsent", "/n/attic/data/before"]) assert.ok(!await has(desk, path), path);
@@ -60,11 +60,11 @@ interopTest(
       ) {
         const { code, err } = await attic.try(...line.split(" "));
         assert.equal(code, 1, line);
-        assert.ok(err.includes(`The node at ${attic.home} runs Lux9 0.5.0`), err);
+        assert.ok(err.includes(`The node at ${attic.home} runs Lux9 0.6.0`), err);
         assert.match(err, /Install the new version over it/);
       }
       const byAddress = await attic.try("status", "--check", "-a", `unix!${attic.home}/run/9p`);
-      assert.match(byAddress.err, /runs Lux9 0\.5\.0/);
+      assert.match(byAddress.err, /runs Lux9 0\.6\.0/);
       assert.match(await attic.run("down"), /Stopped the node/);
       await attic.node.ended;
     });

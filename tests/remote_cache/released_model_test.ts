@@ -28,10 +28,9 @@ interopTest(
     const modules = await Promise.all(MODULES.map((path) => import(`${root}/${path}`)));
     const farCode: typeof TODAY = Object.assign({}, ...modules);
     for (const seed of seeds(2, 100)) await playSeed(seed, { allowsStale: true, farCode });
-    // That node would refuse a Tif, and still make the change behind it.
     {
       await using world = await World.start({ farCode });
-      await checkChanges(world, "/host", 2);
+      await checkChanges(world, "/host", 1);
     }
     // The other way round, the release's own model judges its cache.
     const released = await import(`${root}/tests/remote_cache/model.ts`);

@@ -10,6 +10,7 @@ import {
   PREPARE_RELEASE,
   releaseMissing,
   THIN_RELEASE,
+  TOO_OLD_RELEASE,
   VAULT_RELEASE,
 } from "../released/program.ts";
 import { amount } from "../support/form.ts";
@@ -18,7 +19,14 @@ import { KeptHome, namespacesMissing } from "./kept_home.ts";
 import { type Patches, replaced, writeTestRelease } from "./test_release.ts";
 import { statusWhen } from "./updates.ts";
 
-const RELEASES = [VAULT_RELEASE, PREPARE_RELEASE, BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE];
+const RELEASES = [
+  VAULT_RELEASE,
+  TOO_OLD_RELEASE,
+  BUCKET_RELEASE,
+  GUEST_RELEASE,
+  THIN_RELEASE,
+  PREPARE_RELEASE,
+];
 const NO_ANSWER: Patches = {
   "cli/node/await_start.ts": (source) => replaced(source, '"/update.json"', '"/missing"'),
 };
@@ -39,8 +47,8 @@ for (const release of RELEASES.slice(0, amount(2, RELEASES.length))) {
 
 interopTest(
   "the refusal also comes if the old node has not told its version, and that node then runs again",
-  await namespacesMissing() ?? await releaseMissing(PREPARE_RELEASE),
-  () => inFolder((folder) => checkRefusal(PREPARE_RELEASE, folder, NO_ANSWER)),
+  await namespacesMissing() ?? await releaseMissing(TOO_OLD_RELEASE),
+  () => inFolder((folder) => checkRefusal(TOO_OLD_RELEASE, folder, NO_ANSWER)),
 );
 
 async function checkRefusal(release: string, folder: string, patches?: Patches): Promise<void> {
@@ -54,7 +62,7 @@ async function checkRefusal(release: string, folder: string, patches?: Patches):
   const { last } = await statusWhen(home.path, "the update ends", ({ last }) => last, 300_000);
   assert.equal(last!.kind, "failed");
   assert.ok(
-    last!.reason!.includes(`this node runs ${version}. First run lux9 update roll 0.6.0`),
+    last!.reason!.includes(`this node runs ${version}. First run lux9 update roll ${PREVIOUS_VERSION}`),
     last!.reason,
   );
   await home.runs(version);

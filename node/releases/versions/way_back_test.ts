@@ -18,13 +18,13 @@ Deno.test("a node goes back to the previous release, and to none before it", asy
   const recent = updatedFrom(stack, PREVIOUS_VERSION);
   assert.deepEqual(await wayBack(recent.versions, recent.state), { folder: recent.folder });
 
-  const { versions, state } = updatedFrom(stack, "0.5.0");
+  const { versions, state } = updatedFrom(stack, "0.6.0");
   const { folder, refusal } = await wayBack(versions, state);
   assert.equal(folder, undefined);
-  assert.match(refusal!, /^0\.5\.0 is older than 0\.6\.0.*install/);
+  assert.match(refusal!, /^0\.6\.0 is older than 0\.7\.0.*install/);
   // The installed keeper may have no such rule of its own.
   await recordWayBack(versions, state);
-  assert.equal(await versions.outgrownForNewer("0.5.0", "0.5.0"), refusal);
+  assert.equal(await versions.outgrownForNewer("0.6.0", "0.6.0"), refusal);
 });
 
 Deno.test("a node does not go back to a release that cannot read its vault or its mesh", async () => {
