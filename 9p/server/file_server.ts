@@ -52,8 +52,6 @@ export interface User {
    * change during a session, so do not cache them.
    */
   readonly exports?: readonly Export[];
-  /** For another node: it is shown the real group of each file, and may change that. */
-  readonly keepsGroups?: boolean;
   /** Confines the session, also one of the owner. A scope never adds to what the user may do. */
   readonly scopes?: readonly Scope[];
   /** The session belongs to a token or an agent, which acts for the user. */

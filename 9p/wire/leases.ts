@@ -46,9 +46,9 @@ export const Found = {
   READS_AHEAD: 4,
   /** The last name is missing, and so is the recipe that would compute it. */
   NO_RECIPE: 8,
-  /** The server knows Tif. An older one would refuse it, and still make the change behind it. */
+  /** Always set. A node of 0.7.0 sends no Tif without it. */
   TAKES_CONDITIONS: 16,
-  /** The server knows PEEK, and the peer has no limit that it would use up. */
+  /** The peer has no limit that a PEEK would use up. */
   TAKES_PEEKS: 32,
   /** No mount in the listed directory has a name that the listing leaves out. */
   HIDES_NO_MOUNT: 64,

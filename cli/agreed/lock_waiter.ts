@@ -18,7 +18,7 @@ const RETRY_MS = 1000;
 export interface Taken {
   readonly held: HeldLease;
   readonly fence: number;
-  /** False if the mesh shares no volume, or the node runs the previous release. */
+  /** False if the mesh shares no volume. */
   readonly hasHandover: boolean;
 }
 

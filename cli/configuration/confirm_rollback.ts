@@ -1,4 +1,4 @@
-/** The question of `lux9 rollback`. The command works it out itself, so that it also holds for a node of the previous release. */
+/** The question of `lux9 rollback`. The command works it out itself, since a node of 0.7.0 does not. */
 import { z } from "zod";
 import type { Tree } from "../../9p/mod.ts";
 import {

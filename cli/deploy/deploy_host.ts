@@ -1,6 +1,6 @@
 import type { Tree } from "../../9p/mod.ts";
 import { createInvitation } from "../../faces/client/invitation/mod.ts";
-import { ignoreErrno, reasonOf } from "../../os/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
@@ -188,8 +188,7 @@ async function takeSteps(
     notes.push("The user has no systemd, so nothing starts the node at boot");
   }
   if (member?.way !== "self") {
-    // A node of 0.6.0 does not know this line.
-    await ignoreErrno(["EINVAL"], orderMesh(tree, ["deployed", name]));
+    await orderMesh(tree, ["deployed", name]);
     onStep(host, "Waiting until it answers without ssh");
     const othersStarted = () => Promise.all(starts);
     reached.set(name, await connectHost({ tree, ssh, tunnel, name, othersStarted }));

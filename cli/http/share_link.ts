@@ -1,11 +1,10 @@
 import { Option } from "commander";
 import type { Command } from "../base/command_line/command.ts";
-import type { Tree } from "../../9p/mod.ts";
-import { addressOf, folderMark, markMissing, ShareLinks } from "../../faces/access/mod.ts";
+import { addressOf, markMissing, ShareLinks } from "../../faces/access/mod.ts";
 import { documentsToLink } from "../../faces/client/documents/mod.ts";
 import { reachableSite } from "../../lib/io/reachable.ts";
 import { httpFolder } from "../../node/home/mod.ts";
-import { ignoreErrno, NineError } from "../../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { subcommand } from "../base/command_line/subcommands.ts";
 import { homeOf } from "../base/home.ts";
 import { secondsOf } from "../base/command_line/option_values.ts";
@@ -75,7 +74,6 @@ async function create(given: string, options: Options): Promise<void> {
   const expires = options.expires === undefined ? undefined : new Date(Date.now() + options.expires * 1000);
   const documents = options.automerge &&
     await documentsToLink(tree, tree, cleanPath(path), options.automerge === "write");
-  if (!documents) await checkServed(tree, cleanPath(path));
   const { hidden } = options;
   const link = await linksOf(options).create(tree, { path: cleanPath(path), documents, expires, hidden });
   if (options.json) {
@@ -95,15 +93,6 @@ async function create(given: string, options: Options): Promise<void> {
   }
   note(
     `It is not shown again. Expires: ${minute(link.expires)}. To end it: lux9 share-link revoke ${link.id}`,
-  );
-}
-
-async function checkServed(tree: Tree, path: string): Promise<void> {
-  if (await ignoreErrno(["ENOENT"], tree.stat("/http.links"))) return;
-  if (!await ignoreErrno(["ENOENT", "ENOTDIR"], folderMark(tree, path))) return;
-  throw new NineError(
-    "EOPNOTSUPP",
-    "The node runs an older Lux9, which cannot keep a link to one folder: restart it with lux9 down && lux9 up --detach",
   );
 }
 

@@ -124,7 +124,7 @@ async function invite(
         note(
           `${replace} is removed from the mesh now. The node that joins with this invitation takes its name`,
         );
-        await reportCancelled(tree, invitationsEndingWith(inviter, replace));
+        reportCancelled(invitationsEndingWith(inviter, replace));
       }
       await warnAfterRevocation(tree, replace, { isReplaced: true });
     }

@@ -1,6 +1,5 @@
 /** `lux9 invite --list` and `--cancel`, and the invitations that a revocation cancels. */
 import type { Tree } from "../../9p/mod.ts";
-import { reasonOf } from "../../os/mod.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { note, print, printJson, printLines, table, visible, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
@@ -46,24 +45,10 @@ export function invitationsEndingWith({ invitations = [] }: MeshStatus, node: st
   return invitations.filter(({ replaces }) => replaces !== node);
 }
 
-/**
- * Lists the invitations that a revocation has cancelled. A node of 0.6.0 leaves them open, so they are cancelled here. The
- * revocation has taken effect, so an error must not fail the command.
- */
-export async function reportCancelled(tree: Tree, ending: Invitations): Promise<void> {
-  if (ending.length === 0) return;
-  const open = await meshStatusOf(tree).then(({ invitations = [] }) => invitations, () => ending);
+/** Lists the invitations that a revocation has cancelled. */
+export function reportCancelled(ending: Invitations): void {
   for (const { id, role, by, usesLeft } of ending) {
     const what = visible(`invitation ${id} (${role}, from ${by}, ${counted(usesLeft, "use")} left)`);
-    try {
-      if (open.some((one) => one.id === id)) await orderMesh(tree, ["cancel", id]);
-      note(`Cancelled the ${what}, since the revoked node may have it`);
-    } catch (thrown) {
-      warn(
-        `The revoked node can still join by the ${what}: ${
-          visible(reasonOf(thrown))
-        }. Then run lux9 invite --cancel ${id}`,
-      );
-    }
+    note(`Cancelled the ${what}, since the revoked node may have it`);
   }
 }

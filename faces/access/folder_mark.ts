@@ -1,6 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
 import { SOURCE_XATTR } from "../../9p/interface/mod.ts";
-import { ignoreErrno } from "../../os/mod.ts";
 import type { Token } from "./tokens.ts";
 
 /**
@@ -16,11 +15,11 @@ export async function folderMark(tree: Tree, path: string): Promise<string | und
   return `${btimeSec}.${btimeNsec} ${(await file.identity())?.file ?? ""}`;
 }
 
-/** The marks of what feeds a path. A node of the previous release has none. */
+/** The marks of what feeds a path. */
 export async function sourceMarks(tree: Tree, path: string): Promise<string[]> {
   await using file = await tree.walk(path);
-  const value = await ignoreErrno(["ENODATA", "EOPNOTSUPP"], file.getxattr(SOURCE_XATTR));
-  return value?.length ? new TextDecoder().decode(value).split(" ") : [];
+  const value = await file.getxattr(SOURCE_XATTR);
+  return value.length ? new TextDecoder().decode(value).split(" ") : [];
 }
 
 /** Whether a link's path has the folder that was shared, or still a file, from the same sources. Links of earlier releases record neither. */

@@ -222,7 +222,7 @@ export class Tokens {
   }
 }
 
-/** A link to a folder is hashed differently, so that the previous release, which would show more by it, does not take it. */
+/** A link to a folder is hashed differently, so that 0.6.0, which would show more by it, does not take it. */
 async function hashOf(text: string, { target }: NewToken): Promise<string> {
   const hashed = new TextEncoder().encode(target?.folder ? `${text} folder` : text);
   return new Uint8Array(await crypto.subtle.digest("SHA-256", hashed)).toHex();

@@ -88,8 +88,8 @@ export class ControlLine {
 }
 
 /**
- * The help of the matching commands explains these lines. A line with the word `keep` does the same as one without: it keeps the
- * terms that it does not name. Commands add the word because a node of 0.6.0, which would drop those terms, refuses it.
+ * The help of the matching commands explains these lines. A line keeps the terms that it does not name. The word `keep` changes
+ * nothing, and is accepted because the commands of 0.7.0 add it.
  */
 const USAGES = {
   init: "init MESH NODE RECOVERY-KEY",

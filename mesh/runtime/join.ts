@@ -14,11 +14,8 @@ import { FrameStream } from "../network/frame_stream.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import { MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
-/**
- * The frames of a `join` stream: a request, then the operations and an end, or a refusal. Before them an inviter of
- * 0.6.0 may ask with `knowsBorrow`, and admits only a node that answers with the same frame.
- */
-const JOIN = { request: 1, operations: 2, end: 3, refused: 4, knowsBorrow: 5 } as const;
+/** The frames of a `join` stream: a request, then the operations and an end, or a refusal. */
+const JOIN = { request: 1, operations: 2, end: 3, refused: 4 } as const;
 /** Enough for a request, and for one message of operations. */
 const REQUEST_BYTES_MAX = 64 * 1024;
 /** How long a joining node may take to send its request. */
@@ -45,7 +42,6 @@ export async function joinBy(
       const { kind, payload } = await stream.next(signal);
       if (kind === JOIN.end) break;
       if (kind === JOIN.refused) throw new NineError("EACCES", new TextDecoder().decode(payload));
-      if (kind === JOIN.knowsBorrow) await stream.send(JOIN.knowsBorrow, new Uint8Array());
       if (kind === JOIN.operations) kept.receive(payload);
     }
   } finally {

@@ -17,20 +17,9 @@ export const MESSAGE_BYTES_MAX = 1024 * 1024;
 
 /**
  * Rules and messages that this version knows. A node uses a new one only with members that name it, so two releases mix without
- * a new protocol number. A node of 0.6.0 looks for each of the first nine.
+ * a new protocol number. A node of 0.7.0 asks for no report without the last one.
  */
-export const ABILITIES = [
-  "attest",
-  "vault",
-  "resume",
-  "claims",
-  "points",
-  "rules2",
-  "settled",
-  "guests-read",
-  "vault4",
-  "report",
-] as const;
+export const ABILITIES = ["settled", "vault4", "report"] as const;
 
 /**
  * While an update is on trial, the version before it may come back. So no vault may get a newer format, and the
@@ -38,7 +27,7 @@ export const ABILITIES = [
  */
 export function presentAbilities(): string[] {
   const isOnTrial = !!Deno.env.get("LUX9_HELD_FORMAT");
-  return ABILITIES.filter((ability) => !isOnTrial || !["points", "vault4", "settled"].includes(ability));
+  return ABILITIES.filter((ability) => !isOnTrial || !["vault4", "settled"].includes(ability));
 }
 
 export const aboutSchema = z.object({

@@ -125,7 +125,7 @@ export function parsePolicy(
   };
 }
 
-/** The names in comments such as `# later: node:pi, alice`. A node of 0.6.0 would refuse a file with a new key. */
+/** The names in comments such as `# later: node:pi, alice`. */
 function laterNames(text: string | Uint8Array): string[] {
   const source = typeof text === "string" ? text : yamlText(text);
   return [...source.matchAll(/(?<!\S)#[ \t]*later:(.*)/gi)].flatMap(([, names]) =>

@@ -1,4 +1,4 @@
-/** Notes are ordinary files of `/agreed`, which nodes of the previous release store too. */
+/** Notes are ordinary files of `/agreed`. */
 import { Buffer } from "node:buffer";
 import { hash } from "node:crypto";
 import type { Ledger, Unnamed } from "../../mesh/consensus/ledger/mod.ts";

@@ -121,6 +121,7 @@ export const http = declareService({
       },
       files: {
         // The command stores a link itself, and learns here that this node serves the links to folders that it makes.
+        // The commands of 0.7.0 make no link to a folder without this file.
         "http.links": { isListed: false, text: () => "folders\n" },
         "http.outer": {
           isListed: false,

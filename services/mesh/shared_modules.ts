@@ -1,6 +1,6 @@
 /**
  * Modules that recipes on shared volumes name. A stream of the kind `module` carries one question:
- * `ask {volume, recipe, name, wantsBytes}`, answered by `offer {hash, size, manifest, clock}` and the `piece`s, or by closing.
+ * `ask {volume, recipe, name, wantsBytes}`, answered by `offer {hash, size, manifest}` and the `piece`s, or by closing.
  */
 import { dirname, join } from "node:path";
 import { z } from "zod";
@@ -12,7 +12,7 @@ import type { PeerStream } from "../../mesh/network/connections/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
 import { type Module, MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
-import { joinClock, NAME, splitClock } from "../../translators/manifest/mod.ts";
+import { joinClock, NAME } from "../../translators/manifest/mod.ts";
 import { parseRecipe, RECIPE_BYTES_MAX } from "../../translators/recipe/mod.ts";
 import type { Offer } from "../translators/missing_modules.ts";
 
@@ -38,6 +38,7 @@ const answer = z.object({
   hash: z.string().regex(/^[0-9a-f]{64}$/),
   size: z.number().int().min(0).max(MODULE_BYTES_MAX),
   manifest: z.string().optional(),
+  /** Only from a node of 0.7.0. */
   clock: z.string().optional(),
 });
 
@@ -135,10 +136,7 @@ export class SharedModules implements MeshPart {
     if (!stages.some((stage) => stage.name === name)) return;
     const { hash, size, path } = await host.module(name);
     const manifest = await ignoreErrno(["ENOENT"], Deno.readTextFile(join(dirname(path), "manifest.yaml")));
-    await stream.send(
-      FRAME.offer,
-      jsonBytes({ hash, size, ...manifest !== undefined && splitClock(manifest) }),
-    );
+    await stream.send(FRAME.offer, jsonBytes({ hash, size, manifest }));
     if (!wantsBytes) return;
     const bytes = await Deno.readFile(path);
     for (let at = 0; at < bytes.byteLength; at += PIECE_BYTES) {

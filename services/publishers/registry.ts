@@ -13,7 +13,6 @@ import {
 } from "../../node/releases/repository/mod.ts";
 import { exists, ignoreErrno, NineError, replaceFile } from "../../os/mod.ts";
 import type { Module } from "../../translators/library/mod.ts";
-import { splitClock } from "../../translators/manifest/mod.ts";
 import { type Package, publishPackage } from "../packages/registry/mod.ts";
 import { NAMES_MAX } from "./wire.ts";
 
@@ -51,9 +50,7 @@ export async function publish(folder: string, node: string, { name, path, manife
   await rm(stage, { recursive: true, force: true });
   await Deno.mkdir(stage, { recursive: true });
   const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${dirname(path)}/manifest.yaml`));
-  const { manifest: withoutClock, clock } = splitClock(text ?? `name: "${name}"\n`);
-  await Deno.writeTextFile(`${stage}/manifest.yaml`, withoutClock);
-  if (clock !== undefined) await Deno.writeTextFile(`${stage}/clock`, clock);
+  await Deno.writeTextFile(`${stage}/manifest.yaml`, text ?? `name: "${name}"\n`);
   await Deno.copyFile(path, `${stage}/module.wasm`);
   await publishPackage(publisher, stage, {
     name,

@@ -15,7 +15,7 @@ interopTest("the outputs of a subtree", whyNot(), (t) =>
   inFolder(async (top) => {
     await using computing = await computingNode([], { data: "volume" });
     const { tree, node } = computing;
-    // Outside a pass, the node refuses subtrees as one of 0.6.0 does.
+    // Outside a pass, the node refuses subtrees.
     await using plain = await Tree.dial(node.socket);
     const find = async (on: Tree, path: string) => {
       const failed: string[] = [];

@@ -110,6 +110,7 @@ Deno.test("a rollback learns its vault's format first, and stops if the old vers
     // This version writes a newer format, but only when it is asked to sync.
     const patches = {
       ...patch("services/vaults/head/head.ts", "export const FORMAT = 4;", "export const FORMAT = 5;"),
+      ...patch("node/releases/facts.json", '"vaultFormat": 4', '"vaultFormat": 5'),
       ...patch("services/vaults/backup/backup.ts", "if (!this.host.isLasting) return;", "return;"),
     };
     const raise = patches["services/vaults/head/head.ts"];

@@ -22,7 +22,7 @@ const SCRIPT_VERSION = `${VERSION}, script 8`;
 /** The key of a result, SHA-256 in hex. Each part goes in with its length, so that no two lists have one text. */
 export function keyOf({ module, argv, inputs, env }: Identity): string {
   const grants = module.grants.map(({ read }) => read);
-  // With a fixed clock, as on 0.6.0, the same module may have given another result.
+  // With a fixed clock, the same module may have given another result.
   const version = (module.isScript ? SCRIPT_VERSION : VERSION) + (module.hasRealClock ? ", real clock" : "");
   const text = listed([version, module.hash, module.name]) + listed(argv) + listed(inputs) + listed(grants);
   // The manifest decides how several inputs are joined, and it is no part of the module's hash.

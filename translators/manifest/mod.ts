@@ -13,6 +13,6 @@ export {
   parseManifest,
   readsText,
 } from "./manifest.ts";
-export { joinClock, splitClock } from "./clock_key.ts";
+export { joinClock } from "./clock_key.ts";
 export { NAME } from "./name.ts";
 export { runLimits } from "./run_limits.ts";

@@ -112,7 +112,7 @@ export async function allow(
   let exposed: string[] = [];
   const unattested = await withMesh(options, async (tree) => {
     const named = { write: options.write, compute: options.compute, require: options.require };
-    await orderTerms(tree, words, named, path === undefined ? present && {} : before);
+    await orderTerms(tree, words, named);
     if (path !== undefined) {
       // The entry is saved, so a node that cannot answer must not fail the command.
       const explain = { who: `node:${node}`, may: "read", path };

@@ -55,7 +55,7 @@ async function revoke(node: string, { recovery, ...options }: Options): Promise<
     const ending = invitationsEndingWith(await meshStatusOf(tree), node);
     await withVaultWarnings(tree, ["revoke", node], () => orderMesh(tree, ["revoke", node, ...words]));
     print(`${visible(node)} is removed from the mesh`);
-    await reportCancelled(tree, ending);
+    reportCancelled(ending);
     await warnAfterRevocation(tree, node);
   });
 }

@@ -74,7 +74,7 @@ export async function findOutputs(
       try {
         return await addSubtree(tree, dir, found);
       } catch (thrown) {
-        // A node of 0.6.0 lacks the attribute, and only the owner gets it. For any other error, the listings find the directory at fault.
+        // Only the owner gets the attribute, and only during a pass. For any other error, the listings find the directory at fault.
         maySubtree = errnoOf(thrown) !== Errno.ENODATA && errnoOf(thrown) !== Errno.EOPNOTSUPP;
       }
     }

@@ -43,7 +43,8 @@ export async function createInvitation(
     throw new NineError("EBUSY", `No node can connect to this one${why}`);
   }
   const secret = crypto.getRandomValues(new Uint8Array(SECRET_BYTES));
-  const terms = [role === undefined ? "keep" : `role=${role}`, `expires=${until}`, `uses=${uses}`];
+  const terms = [`expires=${until}`, `uses=${uses}`];
+  if (role !== undefined) terms.push(`role=${role}`);
   if (replace !== undefined) terms.push(`replaces=${replace}`);
   if (only !== undefined) terms.push(`only=${only}`);
   await order(tree, ["mesh", "invite", invitationSigner(secret).key, ...terms], "/ctl");

@@ -13,9 +13,6 @@ import {
   type User,
 } from "../../../9p/mod.ts";
 
-/** The uname of a node that understands real groups. One of 0.6.0 would take an unknown group for its own, and send that back. */
-export const KEEPS_GROUPS = "node+groups";
-
 /**
  * Maps ownership for another node: the owner's files are shown as its own, and the files that it creates belong to the
  * owner. The owner's primary group is shown as its own too, and other groups keep their numbers. It cannot give a file away, and
@@ -26,10 +23,7 @@ export class AsOwner {
 
   show(attr: Attr, { user }: RequestContext): Attr {
     if (attr.uid === this.owner.name) attr.uid = user.name;
-    const isOwnGroup = user.keepsGroups
-      ? attr.gid === primaryGroup(this.owner)
-      : this.owner.groups.has(attr.gid);
-    if (isOwnGroup) attr.gid = user.name;
+    if (attr.gid === primaryGroup(this.owner)) attr.gid = user.name;
     return attr;
   }
 
@@ -41,11 +35,10 @@ export class AsOwner {
   /** Drops a uid that changes nothing, and refuses any other. A new group is checked as the owner's would be, by the file's server. */
   change({ uid, gid, ...rest }: Change, isDirectory: boolean, { user }: RequestContext): Change {
     const { principals } = this;
-    const isOwn = (uid === undefined || principals.uid(uid) === principals.uid(user.name)) &&
-      (gid === undefined || user.keepsGroups || principals.gid(gid) === principals.gid(user.name));
+    const isOwn = uid === undefined || principals.uid(uid) === principals.uid(user.name);
     if (!isOwn) throw new NineError("EPERM", `${user.name} may not change the owner of files`);
     if (rest.mode !== undefined) rest.mode = withoutSetid(rest.mode, isDirectory);
-    if (gid === undefined || !user.keepsGroups) return rest;
+    if (gid === undefined) return rest;
     return { ...rest, gid: principals.gid(gid) === NOBODY ? primaryGroup(this.owner) : gid };
   }
 

@@ -64,13 +64,12 @@ export class Exports {
   }
 
   /** The user for a connection whose other end has proven to be that node. */
-  user(node: string, keepsGroups = false): User {
+  user(node: string): User {
     const all = () => this.to(node);
     return {
       name: `node:${node}`,
       groups: new Set(),
       standing: "claimed",
-      keepsGroups,
       // An own property, so that a copy of the user has the exports too.
       get exports() {
         return all();

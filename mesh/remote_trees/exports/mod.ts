@@ -3,6 +3,5 @@
  *
  * @module
  */
-export { KEEPS_GROUPS } from "./as_owner.ts";
 export { exportedTree } from "./exported_tree.ts";
 export { Exports } from "./exports.ts";

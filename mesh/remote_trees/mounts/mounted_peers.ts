@@ -1,7 +1,7 @@
 import type { Key, Member } from "../../membership/mod.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import type { PeerStream } from "../../network/connections/mod.ts";
-import { type Exports, KEEPS_GROUPS } from "../exports/mod.ts";
+import type { Exports } from "../exports/mod.ts";
 import type { MeshPart, RunningMesh } from "../../runtime/mod.ts";
 import { type PeerHost, type PeerTrees, peerTrees } from "./peer_trees.ts";
 import { PeerLeases } from "./leases/peer_leases.ts";
@@ -60,7 +60,7 @@ export class MountedPeers implements MeshPart {
     this.#node.serve(duplex, {
       address: `mesh!${name}`,
       strict: false,
-      identify: (uname) => this.#exports.user(name, uname === KEEPS_GROUPS),
+      identify: () => this.#exports.user(name),
       serveLeases: (session) => new PeerLeases(session, this.#node, this.#exports),
     });
     return true;

@@ -14,7 +14,6 @@ import type { Namespace } from "../../../namespace/mod.ts";
 import type { Connect } from "../../../servers/remote/mod.ts";
 import type { CachedRemote, Clock } from "../../../servers/remote/cache/mod.ts";
 import { RESUME_TIMEOUT_MS } from "../../network/resumable/mod.ts";
-import { KEEPS_GROUPS } from "../exports/mod.ts";
 
 /** The parts of this node that mount other nodes' trees. */
 export interface PeerHost {
@@ -140,7 +139,8 @@ export function peerTrees(
       const onDemand = { idleMs, presence };
       const peer = cachedRemote(connectIfThere, {
         name,
-        uname: KEEPS_GROUPS,
+        // A node of 0.7.0 shows the real groups of files only under this name.
+        uname: "node+groups",
         ownRoot: owned,
         silentMs: SILENT_MS,
         // As long for a node that restarts as for a network that is down.

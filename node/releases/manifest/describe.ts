@@ -48,16 +48,16 @@ export async function releaseFacts(folder: string): Promise<{ version: string; s
 /** The highest rule set of membership that a release knows. */
 export async function knownRuleSet(folder: string): Promise<number> {
   const facts = await recordedFacts(folder);
-  return facts?.ruleSet ?? await numberIn(folder, "mesh/membership/rules/membership.ts", "RULE_SET") ?? 1;
+  return facts?.ruleSet ?? 1;
 }
 
 /** The highest format of vaults that a release reads. */
 export async function knownVaultFormat(folder: string): Promise<number> {
   const facts = await recordedFacts(folder);
-  return facts?.vaultFormat ?? await numberIn(folder, "services/vaults/head/head.ts", "FORMAT") ?? 1;
+  return facts?.vaultFormat ?? 1;
 }
 
-/** Undefined for 0.6.0, which has its facts only in its source. */
+/** Undefined for a release without that file, which names only its version and storage format, in its source. */
 async function recordedFacts(folder: string): Promise<z.infer<typeof FACTS> | undefined> {
   const text = await smallFile(`${folder}/${FACTS_FILE}`);
   return text === undefined ? undefined : parseJson(FACTS, text, `The release's ${FACTS_FILE}`);

@@ -76,8 +76,7 @@ export class Leases {
   readonly answers = new KeptAnswers();
   /** Grows with each revocation, and with each change by this node. */
   revision = 0;
-  /** Whether the other node takes a Tif and a peek. Each Rlook says so. */
-  takesConditions = false;
+  /** Whether the other node takes a peek. Each Rlook says so. */
   takesPeeks = false;
   #confirmedMs: number | undefined;
   #awaitsNews = false;
@@ -219,10 +218,7 @@ export class Leases {
       if (CHANGES.has(expected.slice(1))) this.expectNews();
       return;
     }
-    if (reply.kind === "Rlook") {
-      this.takesConditions = (reply.found & Found.TAKES_CONDITIONS) !== 0;
-      this.takesPeeks = (reply.found & Found.TAKES_PEEKS) !== 0;
-    }
+    if (reply.kind === "Rlook") this.takesPeeks = (reply.found & Found.TAKES_PEEKS) !== 0;
     if (reply.news.revokesAll || reply.news.revoked.length > 0) this.revision++;
     for (const file of this.files.apply(reply.news, this.#shownMs)) this.#doubtFile(file);
     if (reply.kind === "Rlook" && reply.file.length > 0) {

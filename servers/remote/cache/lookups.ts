@@ -361,7 +361,7 @@ export class Lookups {
   #conditionsFor(dentries: readonly Dentry[], call: RequestContext): Condition[] | undefined {
     const isInDoubt = (dentry: Dentry) =>
       this.#freshRouteTo(dentry, call).wname.length > 0 || this.uncheckedNames(dentry, call).length > 0;
-    if (!this.leasesOf()?.takesConditions || !dentries.some(isInDoubt)) return undefined;
+    if (!this.leasesOf() || !dentries.some(isInDoubt)) return undefined;
     const { fid } = this.requester.link.current!.root;
     const conditions: Condition[] = [];
     for (const dentry of new Set(dentries)) {

@@ -38,8 +38,7 @@ export async function addFolder(
   const before = thin ? await volumeAt(tree, path) : undefined;
   await orderFolder(tree, words);
   const named = typed === undefined ? folder : typedPath(typed);
-  // A node of 0.6.0 does not know this line.
-  if (named !== folder) await ignoreErrno(["EINVAL"], orderFolder(tree, ["name", folder, named]));
+  if (named !== folder) await orderFolder(tree, ["name", folder, named]);
   if (before === undefined || before.folderBytes !== undefined) return;
   if (before.snapshots.length > 0) {
     ui.warn(`${before.name} has ${counted(before.snapshots.length, "snapshot")}. ${THIN_SNAPSHOTS}`);

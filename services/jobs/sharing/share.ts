@@ -163,13 +163,7 @@ export async function shareVolume(
   if (before && limits.length > 0) {
     await announceLosses(ui, tree, { kind: "mesh", words: ["share", name, ...limits] });
   }
-  await orderTerms(
-    tree,
-    ["share", name],
-    { with: nodes && nodes.join(), "read-only": readOnly, require },
-    // Even without a share, the node may have the terms of an ended one to lift.
-    { with: before?.with?.join(), "read-only": before?.isReadOnly, require: before?.require },
-  );
+  await orderTerms(tree, ["share", name], { with: nodes && nodes.join(), "read-only": readOnly, require });
   const { volumes, invitations } = await meshStatusOf(tree);
   const after = volumes.find(({ here }) => here?.name === name);
   const known = after?.name ?? name;

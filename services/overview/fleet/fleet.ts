@@ -81,7 +81,7 @@ export class Fleet {
     if (!mesh?.kept.self) return [];
     const members = () => [...withOwn ? [mesh.kept.self!] : [], ...othersOf(mesh)];
     const there = members().filter(({ key }) =>
-      key === mesh.kept.key || mesh.about(key)?.abilities.includes("report") && !isAway(mesh, key)
+      key === mesh.kept.key || mesh.versions.admits(key) && !isAway(mesh, key)
     );
     // A node that comes back must not be judged by its old report.
     for (const key of this.#answers.keys()) {

@@ -41,8 +41,6 @@ export interface VaultPlan {
   readonly isEmpty?: boolean;
   /** The key that the user has entered is not the vault's, and would replace that. */
   readonly replacesKey?: boolean;
-  /** Always true. The commands of 0.6.0 back up no folder without it. */
-  readonly takesSource?: boolean;
   /** For a new key: the volumes that keep their keys, and are missing from this node's list of vaults. */
   readonly others?: OtherVolumes;
 }
@@ -89,7 +87,6 @@ export async function planVault(
     return {
       others,
       replacesKey,
-      takesSource: true,
       isEmpty: heads.length === 0 && !isKnown,
       needsKey: heads.length === 0 && !isKnown && await homePaper(vaults.host.folder) === undefined,
     };

@@ -76,12 +76,8 @@ export const HEAD_SCHEMA = z.object({
   claims: z.array(CLAIM).max(256).optional(),
   /** Damaged objects that stay in the catalog for the claims. */
   damaged: z.array(hex(16)).optional(),
-  /** The keys of `lineage` whose nodes read format 2. It is written for 0.6.0. */
-  upgraded: z.array(KEY).optional(),
   /** Its writer shares the volume in a mesh, and so trusts only heads of members. */
   isShared: z.boolean().optional(),
-  /** The keys of the nodes and replicas that would read format 3. It is written for 0.6.0. */
-  ready: z.array(KEY).optional(),
   /** The keys of the nodes and replicas that would read format 4. */
   readyFor4: z.array(KEY).optional(),
   /** Writers compress the chunks that they add. Only from format 4 on. */

@@ -36,7 +36,7 @@ interface TrialBuilder {
 
 /** A variant for Node uses these for jobs that the one for browsers does not do at all: files, and facts about the engine. */
 const HARMLESS = [...FILE_MODULES, "node:v8"];
-/** The manual of 0.6.0 tells scripts to pass it an `arrayBuffer`, which its variant for Node refuses. */
+/** The manual tells scripts to pass it an `arrayBuffer`, which its variant for Node refuses. */
 const KEPT_FOR_BROWSERS = "mammoth";
 /** The polyfill of zlib lacks these. */
 const NOT_IN_ZLIB = /\b(?:create)?(?:brotli|zstd)(?:de)?compress|\bzlib\w*\.crc32\b/i;

@@ -229,7 +229,6 @@ export class Presence {
       addresses: addresses().slice(0, RECORD_MAX.addresses),
       links: [...members.edges].sort().slice(0, RECORD_MAX.links),
       relays,
-      punches: true,
       through: through.slice(0, RECORD_MAX.through),
       twins: this.twinsSeen,
       // A copy, so that a later change shows as a difference.

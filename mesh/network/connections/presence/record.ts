@@ -30,8 +30,6 @@ const body = z.object({
   links: z.array(key).max(RECORD_MAX.links),
   /** Whether it relays. */
   relays: z.boolean(),
-  /** Always true. A node of 0.6.0 punches no hole without it. */
-  punches: z.boolean().optional(),
   /** The relays through which it can be reached. */
   through: z.array(key).max(RECORD_MAX.through),
   /** The keys that it sees two processes use. */

@@ -139,7 +139,7 @@ export class PeerConnection {
   async serve(): Promise<void> {
     const { link, volume } = this.#options;
     let isGreeted = false;
-    this.#post(PEER.hello, 0, { protocol: PEER_PROTOCOL, volume, answers: true, ...this.#options.hello });
+    this.#post(PEER.hello, 0, { protocol: PEER_PROTOCOL, volume, ...this.#options.hello });
     try {
       for await (const frame of link.frames()) {
         if (isGreeted) await this.#take(frame);

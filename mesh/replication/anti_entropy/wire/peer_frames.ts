@@ -64,8 +64,6 @@ const helloSchema = z.object({
   volume: z.string().min(1).max(64),
   /** The sender has no replica yet, and wants a first copy. */
   isNew: z.boolean().default(false),
-  /** Always true. A node of 0.6.0 asks no questions without it. */
-  answers: z.boolean().default(false),
   /** The sender's heads. With them it says that its streams begin quiet, and that either side closes an idle one. */
   has: has.optional(),
   /** The sender fetches contents only when they are read. */

@@ -93,15 +93,15 @@ Deno.test("a vault that serves an old head gets neither its format nor its compr
   }
 });
 
-Deno.test("a claim locks the writers of format 1 out by the format, and the head has the lists that 0.6.0 reads", async () => {
+Deno.test("a claim locks the writers of format 1 out by the format", async () => {
   await using world = new World();
   const alpha = await world.copy();
   const readiness = withPi();
   await alpha.write("file", "text");
   await alpha.update({ readiness });
-  const { format, lineage: [[key]], upgraded, ready, readyFor4 } = alpha.memory.head!;
+  const { format, lineage: [[key]], readyFor4 } = alpha.memory.head!;
   assert.equal(format, 1);
-  for (const list of [upgraded, ready, readyFor4]) assert.ok(list!.includes(key));
+  assert.ok(readyFor4!.includes(key));
   await alpha.update({ readiness, claim: { name: "alpha" } });
   assert.equal(alpha.memory.head!.format, 2);
 });

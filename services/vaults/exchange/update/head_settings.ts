@@ -20,7 +20,7 @@ export function withSource(state: UpdateState, head: Head, overrules: boolean): 
   return { ...head, source, writers: [], readers: keepsReaders ? head.readers : [] };
 }
 
-/** The head with this node's retention, and with the news that this node reads formats 3 and 4. Only 0.6.0 looks at `ready`. */
+/** The head with this node's retention, and with the news that this node reads format 4. */
 export function withOwnFacts(state: UpdateState, head: Head): Head {
   const { volume, prunes, upgrades, readiness } = state.job;
   if (prunes && prunes.paper !== head.paper) {
@@ -37,11 +37,10 @@ export function withOwnFacts(state: UpdateState, head: Head): Head {
     ? head.retention
     : longestRetention(volume.retention, prunes?.shortens ? undefined : head.retention);
   const own = readiness.isOnTrial ? [] : [...state.keys, volume.key];
-  const ready = head.archive ? undefined : [...new Set([...head.ready ?? [], ...own])];
   const readyFor4 = head.format >= 4 ? undefined : [...new Set([...head.readyFor4 ?? [], ...own])];
-  state.isHeadDue ||= JSON.stringify([retention, ready ?? head.ready, readyFor4 ?? []]) !==
-    JSON.stringify([head.retention, head.ready, head.readyFor4 ?? []]);
-  return { ...head, retention, ready, readyFor4 };
+  state.isHeadDue ||= JSON.stringify([retention, readyFor4 ?? []]) !==
+    JSON.stringify([head.retention, head.readyFor4 ?? []]);
+  return { ...head, retention, readyFor4 };
 }
 
 /** The head with format 4 if every node that is concerned would read that, and with the choice of compression. */
@@ -56,11 +55,7 @@ export function withFormat(state: UpdateState, head: Head, isNewVault = false): 
 export async function withClaims(state: UpdateState, found: Head, seen: Head | undefined): Promise<Head> {
   if (!state.mayWrite) return found;
   const { claim, forgets, volume: { incarnation } } = state.job;
-  const writers = state.keys.filter((key, i) => i === 0 || found.lineage.some(([writer]) => writer === key));
-  let head: Head = { ...found, upgraded: [...new Set([...found.upgraded ?? [], ...writers])] };
-  // A node of 0.6.0 makes no claim in a vault of format 1 until `upgraded` has all its writers.
-  state.isHeadDue ||= found.format === 1 &&
-    found.lineage.some(([key]) => writers.includes(key) && !found.upgraded?.includes(key));
+  let head = found;
   if (forgets !== undefined) head = without(head, forgets, incarnation);
   if (claim !== "none" && state.hasLostClaim(head)) {
     if (!state.claim(head)) {
