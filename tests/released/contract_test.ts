@@ -13,7 +13,7 @@ import {
   launchCommandOf,
   PREVIOUS_RELEASE,
   releaseMissing,
-  unpackRelease,
+  sharedRelease,
   VAULT_RELEASE,
 } from "./program.ts";
 import { RULE_SET } from "../../mesh/membership/rules/membership.ts";
@@ -69,14 +69,13 @@ for (const release of [VAULT_RELEASE, PREVIOUS_RELEASE]) {
   interopTest(
     `the keeper of ${release} starts this tree with and without a shell`,
     await releaseMissing(release),
-    () =>
-      inFolder(async (folder) => {
-        const programOf = await launchCommandOf(release, await unpackRelease(release, folder));
-        for (const hasShell of [true, false]) {
-          const { command, args, env } = programOf(PROGRAM_ROOT, hasShell);
-          assert.equal(await mustRun(command, [...args, "--version"], { env }), `${VERSION}\n`);
-        }
-      }),
+    async () => {
+      const programOf = await launchCommandOf(release, await sharedRelease(release));
+      for (const hasShell of [true, false]) {
+        const { command, args, env } = programOf(PROGRAM_ROOT, hasShell);
+        assert.equal(await mustRun(command, [...args, "--version"], { env }), `${VERSION}\n`);
+      }
+    },
   );
 }
 
@@ -85,7 +84,7 @@ interopTest(
   await releaseMissing(PREVIOUS_RELEASE),
   () =>
     inFolder(async (folder) => {
-      const launcher = await unpackRelease(PREVIOUS_RELEASE, folder);
+      const launcher = await sharedRelease(PREVIOUS_RELEASE);
       const old = new URL(".", pathToFileURL(Deno.realPathSync(launcher)));
       const cwd = `${folder}/weather`;
       await mustRun(launcher, ["server", "new", "weather", "--dir", cwd]);

@@ -3,14 +3,14 @@ import { dirname } from "node:path";
 import { recordWayBack, VersionsFolder } from "../../node/releases/versions/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../support/lux9_command.ts";
-import { releaseMissing, THIN_RELEASE, unpackRelease } from "./program.ts";
+import { releaseMissing, sharedRelease, THIN_RELEASE } from "./program.ts";
 
 interopTest(
   "an old keeper follows a newer node's refusal to go back",
   await releaseMissing(THIN_RELEASE),
   () =>
     inFolder(async (home) => {
-      const folder = dirname(await unpackRelease(THIN_RELEASE, home));
+      const folder = dirname(await sharedRelease(THIN_RELEASE));
       const state = {
         current: { version: "9.0.0", storageFormat: 8 },
         previous: { version: "0.4.0", storageFormat: 8, folder },

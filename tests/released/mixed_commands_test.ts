@@ -4,7 +4,7 @@ import { LAUNCHER } from "../../os/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+import { PREVIOUS_RELEASE, releaseMissing, sharedRelease } from "./program.ts";
 
 /** The plain check comes last, since it reports only what the others have made the node find. */
 const CHECKS = ["status --wait --check", "vault sync", "status --check"];
@@ -15,7 +15,7 @@ interopTest(
   async (t) => {
     await using lab = await Lab.start(["today"]);
     await lab.network.add("last");
-    const released = await unpackRelease(PREVIOUS_RELEASE, lab.network.folder);
+    const released = await sharedRelease(PREVIOUS_RELEASE);
     const last = await lab.add("last", { launcher: released });
     await t.step("today's commands with the released node", () => checkBackup(last, LAUNCHER));
     await t.step("the released commands with today's node", () => checkBackup(lab.node("today"), released));

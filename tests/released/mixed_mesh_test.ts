@@ -10,7 +10,7 @@ import { Files } from "../mesh/files.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { eventually, until } from "../support/slowness.ts";
-import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+import { PREVIOUS_RELEASE, releaseMissing, sharedRelease } from "./program.ts";
 import { rigMissing } from "../interop/fuse/rig.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 
@@ -27,7 +27,7 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
   const today = lab.node("today");
   await today.run("mesh", "init", "lab", "--name", "today");
   await lab.network.add("last");
-  const last = await lab.add("last", { launcher: await unpackRelease(PREVIOUS_RELEASE, lab.network.folder) });
+  const last = await lab.add("last", { launcher: await sharedRelease(PREVIOUS_RELEASE) });
   await last.run("join", (await today.run("invite")).trim(), "--name", "last");
   const pairs = [[today, last], [last, today]];
 

@@ -23,12 +23,14 @@ export const PREVIOUS_RELEASE = "0d411c899";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
-/** The release's launcher takes what it can from the folder $3, and installs the rest. */
+/** The release's launcher takes what it can from the installation $3, if there is one, and installs the rest. */
 const UNPACK = `
 mkdir -p "$2/.lux9/deno-dir"
 git -C "$0" archive "$1" | tar -x -C "$2"
-for part in "$3"/.lux9/deno-[0-9]* "$3"/.lux9/wasmtime-[0-9]*; do [ ! -d "$part" ] || ln -s "$part" "$2/.lux9/"; done
-[ ! -d "$3/.lux9/deno-dir/npm" ] || ln -s "$3/.lux9/deno-dir/npm" "$2/.lux9/deno-dir/"
+if [ -n "$3" ]; then
+  for part in "$3"/.lux9/deno-[0-9]* "$3"/.lux9/wasmtime-[0-9]*; do [ ! -d "$part" ] || ln -s "$part" "$2/.lux9/"; done
+  ln -s "$3/.lux9/deno-dir/npm" "$2/.lux9/deno-dir/"
+fi
 "$2/lux9" version`;
 
 /** Why the release cannot be unpacked here, or undefined. */
@@ -38,17 +40,23 @@ export async function releaseMissing(commit: string): Promise<string | undefined
   return code === 0 ? undefined : `needs a clone whose history has the release ${commit}`;
 }
 
-/** Unpacks the release into `folder`, and returns the path of its launcher. */
-export async function unpackRelease(commit: string, folder: string): Promise<string> {
-  const place = `${folder}/lux9-${commit}`;
-  if (!existsSync(place)) await unpack(commit, place, await installedOnce(commit));
+/**
+ * The launcher of a copy of the release that all tests share, so that it is downloaded and compiled only once. Change none of its
+ * files. The previous release installs its own Deno, wasmtime and packages, and older ones borrow what they have in common with it.
+ */
+export async function sharedRelease(commit: string): Promise<string> {
+  const place = await madeOnce(`${cacheFolder("releases")}/${commit}`, async (partial) => {
+    const lender = commit === PREVIOUS_RELEASE ? "" : dirname(await sharedRelease(PREVIOUS_RELEASE));
+    await unpack(commit, partial, lender);
+  });
   return `${place}/lux9`;
 }
 
-/** Releases pin other npm packages and another wasmtime. Those with the same lock file share one download. */
-async function installedOnce(commit: string): Promise<string> {
-  const lock = (await mustRun("git", ["-C", ROOT, "rev-parse", `${commit}:deno.lock`])).trim();
-  return await madeOnce(`${cacheFolder("released")}/${lock}`, (place) => unpack(commit, place, ROOT));
+/** Unpacks a copy of the release into `folder`, and returns the path of its launcher. */
+export async function unpackRelease(commit: string, folder: string): Promise<string> {
+  const place = `${folder}/lux9-${commit}`;
+  if (!existsSync(place)) await unpack(commit, place, dirname(await sharedRelease(commit)));
+  return `${place}/lux9`;
 }
 
 async function unpack(commit: string, place: string, installed: string): Promise<void> {

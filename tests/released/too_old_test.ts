@@ -5,7 +5,7 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { until } from "../support/slowness.ts";
-import { releaseMissing, TOO_OLD_RELEASE, unpackRelease } from "./program.ts";
+import { releaseMissing, sharedRelease, TOO_OLD_RELEASE } from "./program.ts";
 
 const WAIT_MS = 45_000;
 
@@ -15,7 +15,7 @@ interopTest(
   async (t) => {
     await using lab = await Lab.start([]);
     const { folder } = lab.network;
-    const launcher = await unpackRelease(TOO_OLD_RELEASE, folder);
+    const launcher = await sharedRelease(TOO_OLD_RELEASE);
     for (const name of ["desk", "attic"]) {
       await lab.network.add(name);
       await lab.add(name, { launcher });

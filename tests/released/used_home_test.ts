@@ -56,11 +56,10 @@ async function checkUsedHome(t: Deno.TestContext, release: string, folder: strin
   if (release === VAULT_RELEASE) return;
   await t.step("a volume keeps its cache limit and its pinned file while its bucket is away", async () => {
     const { vault, bytesMax, pins } = JSON.parse(await lux9("volume", "cache", "photos", "--json"));
-    assert.deepEqual({ vault, bytesMax, pins }, {
-      vault: "s3://tests/used",
-      bytesMax: 8_000_000,
-      pins: ["/cover"],
-    });
+    assert.deepEqual(
+      { vault, bytesMax, pins },
+      { vault: "s3://tests/used", bytesMax: 8_000_000, pins: ["/cover"] },
+    );
     assert.equal(await lux9("cat", "/vol/photos/cover"), "".padEnd(1000, "cover\n"));
   });
 
