@@ -12,7 +12,7 @@ import { networkMissing } from "../mesh/network.ts";
 import { eventually, until } from "../support/slowness.ts";
 import { PREVIOUS_RELEASE, releaseMissing, sharedRelease } from "./program.ts";
 import { rigMissing } from "../interop/fuse/rig.ts";
-import { LAUNCHER } from "../../os/mod.ts";
+import { exists, LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
 
 const WAIT_MS = 30_000;
 
@@ -103,6 +103,9 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
         for (const folder of [served, mounted]) await Deno.mkdir(folder);
         await Deno.writeTextFile(`${served}/there`, server.name);
         await server.run("serve", served, "/project", "--allow", client.name, "--write");
+        // The other release's command changes one term, and the right to write stays.
+        const allow = ["mesh", "allow", client.name, "/project", "--no-compute"];
+        await mustRun(client.launcher, ["--home", server.home, ...allow]);
         await eventually(async () => (await client.try("ls", `/n/${server.name}/project`)).code === 0);
         // Outside the client's network namespace, which has its own mounts.
         await mustRun(client.launcher, ["mount", "--home", client.home, `${server.name}:/project`, mounted]);
@@ -126,6 +129,21 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
     for (const [first, second] of pairs) {
       assert.equal(await first.run("once", `job-${first.name}`, "--", "echo", "ran"), "ran\n");
       assert.doesNotMatch(await second.run("once", `job-${first.name}`, "--", "echo", "again"), /^again/);
+    }
+  });
+
+  await test.step("each gets a translator that the other publishes, with its clock", async () => {
+    for (const [publisher, follower] of pairs) {
+      const name = `count-${publisher.name}`;
+      const folder = `${lab.network.folder}/${name}`;
+      await Deno.mkdir(folder);
+      await Deno.copyFile(`${PROGRAM_ROOT}/translators/gallery/wc/module.wasm`, `${folder}/module.wasm`);
+      await Deno.writeTextFile(`${folder}/manifest.yaml`, `name: ${name}\nclock: fixed\n`);
+      await follower.run("translator", "trust", publisher.name);
+      await publisher.run("translator", "install", folder, "--mesh");
+      const manifest = `${follower.home}/translators/${name}/manifest.yaml`;
+      await until(`${follower.name} has it`, () => exists(manifest), WAIT_MS);
+      assert.match(await Deno.readTextFile(manifest), /^clock: fixed$/m);
     }
   });
 

@@ -13,7 +13,7 @@ const MODULES = [
   "mesh/remote_trees/mounts/testing/nodes.ts",
   "node/config/mod.ts",
   "services/exported/service.ts",
-  "services/listeners/service.ts",
+  "services/base/listeners/service.ts",
   "services/tree.ts",
 ];
 
