@@ -67,12 +67,18 @@ http: ["127.0.0.1:0"]
       let killed = 0;
       for (let crashes = 0; crashes < 3; crashes++) {
         let pid = killed;
-        await until("it runs again", async () =>
-          (pid = (await node.status().catch(() => ({ pid }))).pid) !== killed, 60_000);
+        await until(
+          "it runs again",
+          async () => (pid = (await node.status().catch(() => ({ pid }))).pid) !== killed,
+          60_000,
+        );
         Deno.kill(killed = pid, "SIGKILL");
       }
-      const { last, warning } = await statusWhen(home, "the roll stops", ({ roll }) =>
-        roll?.state === "stopped");
+      const { last, warning } = await statusWhen(
+        home,
+        "the roll stops",
+        ({ roll }) => roll?.state === "stopped",
+      );
       assert.match(`${last?.reason} ${warning}`, /crashed 3 times.*unread\.yaml/);
       assert.ok(config().includes("lagHours: 7") && !config().includes("later"));
       assert.equal(await commandVersion(), VERSION);

@@ -81,10 +81,10 @@ export function peerTrees(
   const { owner } = users;
   // The peer shows its owner's files, which this node may use, as nobody's. Other numeric ids mean other users there.
   const ownGroup = primaryGroup(owner);
-  const principals = new Principals([[owner.name, NOBODY]], [
-    [ownGroup, NOBODY],
-    [`gid:${SPARE_GID}`, users.principals.gid(ownGroup)],
-  ]);
+  const principals = new Principals(
+    [[owner.name, NOBODY]],
+    [[ownGroup, NOBODY], [`gid:${SPARE_GID}`, users.principals.gid(ownGroup)]],
+  );
 
   /** The peer's groups have no names here, so a group is sent by its number. */
   function numberGroups({ server }: CachedRemote): void {

@@ -84,13 +84,18 @@ export async function shareSynced(
   const thin = await checkFolder(ui, tree, { folder, path, direction, thin: options.thin }, { volume: name });
   if (!left) await createVolumeFor(tree, name, folder);
   let isAdded = false;
-  await syncFolder(ui, tree, { folder, path, direction, thin, typed }, {
-    meanwhile() {
-      isAdded = true;
-      // The question about history has come before the first change.
-      return shareVolume(ui, tree, name, { ...options, withHistory: true });
+  await syncFolder(
+    ui,
+    tree,
+    { folder, path, direction, thin, typed },
+    {
+      meanwhile() {
+        isAdded = true;
+        // The question about history has come before the first change.
+        return shareVolume(ui, tree, name, { ...options, withHistory: true });
+      },
     },
-  }).catch(async (thrown) => {
+  ).catch(async (thrown) => {
     if (!left && !isAdded) await unmountAndDelete(tree, name);
     throw thrown;
   });
