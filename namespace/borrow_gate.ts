@@ -1,6 +1,7 @@
 import type { MaybePromise, RequestContext } from "../9p/mod.ts";
 import type { Location } from "./aliases.ts";
 import type { Backing } from "./node.ts";
+import type { PathLocks } from "./path_locks.ts";
 
 /** A request, as far as borrows care. It has passed the policies and the permission bits. */
 export interface Use {
@@ -28,11 +29,13 @@ export interface HeldBorrows {
   describeIn(store: unknown): string | undefined;
 }
 
-/** The guard's last check: borrows. The code that decides is loaded with the first borrow. */
+/** The guard's last check: borrows and WebDAV locks. The code that decides is loaded with the first of them. */
 export class BorrowGate {
   /** Undefined while nothing is borrowed. */
   borrows: HeldBorrows | undefined;
-  /** Changes that are under way. A new borrow waits for those that it covers. */
+  /** Undefined while no WebDAV client has a lock. */
+  locks: PathLocks | undefined;
+  /** Changes that are under way. A new borrow or lock waits for those that it covers. */
   readonly changes = new Map<Promise<unknown>, Use>();
 
   /** Makes a change when no borrow is in its way. */

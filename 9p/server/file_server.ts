@@ -56,6 +56,8 @@ export interface User {
   readonly scopes?: readonly Scope[];
   /** The session belongs to a token or an agent, which acts for the user. */
   readonly isDelegated?: boolean;
+  /** The session serves WebDAV requests, which were checked against WebDAV's locks already. */
+  readonly isOfWebdav?: boolean;
 }
 
 /**

@@ -20,6 +20,7 @@ const STATUSES: readonly (readonly [number, ...string[]])[] = [
   [404, "ENOENT", "ENODATA"],
   [409, "EEXIST", "EISDIR", "ENOTDIR", "ENOTEMPTY", "EBUSY", "EXDEV", "ELOOP", "ESTALE"],
   [413, "EFBIG", "E2BIG", "EMSGSIZE"],
+  [423, "ETXTBSY"],
   [501, "EOPNOTSUPP", "ENOSYS"],
   [
     503,

@@ -1,5 +1,7 @@
 import { Hono } from "hono";
 import type { Scope, Tree } from "../../9p/mod.ts";
+import type { PathLock } from "../../namespace/mod.ts";
+import type { Subscribers } from "../../os/mod.ts";
 import type { Grant, SetupRights, Token } from "../access/mod.ts";
 import type { Files } from "../client/files/mod.ts";
 import { errorResponse, HttpError } from "./errors.ts";
@@ -49,6 +51,10 @@ export interface FaceNode {
   readonly setupRights: SetupRights;
   /** Acts with more rights than any token has. Check `setupRights` first. */
   setup(): Promise<Setup>;
+  /** Resolves when the tree holds its other clients to a new or renewed WebDAV lock, or without `lock`, no longer does. */
+  enforceLock(token: string, lock: PathLock | undefined): Promise<void>;
+  /** Emits the token of a WebDAV lock that the tree could not keep. */
+  readonly brokenLocks: Subscribers<[token: string]>;
   /** Of the listeners that serve other machines. */
   outerUrls(): readonly string[];
 }
@@ -63,6 +69,8 @@ export interface Face {
   readonly signIn: "bearer" | "basic" | "link" | "none";
   /** It gets OPTIONS without a caller, also for `/`: Windows asks so before it signs in. */
   readonly answersOptions?: boolean;
+  /** It checks its requests against the WebDAV locks itself, so its callers have connections that the tree does not hold to them. */
+  readonly judgesLocks?: boolean;
   /** Called at its first request. */
   load(node: FaceNode): Promise<Pick<Hono<FaceEnv>, "fetch">>;
 }

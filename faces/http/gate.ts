@@ -26,12 +26,13 @@ export class Gate {
   readonly #loaded = new Map<Face, ReturnType<Face["load"]>>();
   readonly #underWay = new WeakMap<Caller, number>();
 
-  /** `visitors` are the callers who come by share links. */
+  /** `visitors` are the callers who come by share links, and `davCallers` those of a face that judges locks. */
   constructor(
     readonly faces: readonly Face[],
     readonly node: FaceNode,
     readonly callers: Callers,
     readonly visitors: Callers,
+    readonly davCallers: Callers,
   ) {}
 
   /** Never throws. */
@@ -81,7 +82,7 @@ export class Gate {
     const face = this.#faceOf(request);
     if (!face) throw new HttpError(404, "ENOENT", "There is no such route: /api lists them");
     if (face.signIn === "none" || face.answersOptions && request.method === "OPTIONS") {
-      return await (await this.#load(face)).fetch(request, { base, hosts: publicHosts(request.url, site) });
+      return await (await this.load(face)).fetch(request, { base, hosts: publicHosts(request.url, site) });
     }
     if (face.signIn === "link") {
       // Links are followed from other sites, and no cookie counts here.
@@ -99,7 +100,8 @@ export class Gate {
     if (rawPath(request.url) === SESSION_PATH) {
       return await answerSession(request, cookieSite, peer, this.callers, this.node.setupRights);
     }
-    const caller = await this.callers.of(credentialOf(request, cookieSite));
+    const callers = face.judgesLocks ? this.davCallers : this.callers;
+    const caller = await callers.of(credentialOf(request, cookieSite));
     await checkPeerUser(caller.token, peer, site.port);
     renewSession(caller.token, this.callers.tokens);
     site.assign(peer, caller.tokenId);
@@ -115,13 +117,14 @@ export class Gate {
     }
     this.#underWay.set(caller, count + 1);
     try {
-      return await (await this.#load(face)).fetch(request, { caller, base });
+      return await (await this.load(face)).fetch(request, { caller, base });
     } finally {
       this.#underWay.set(caller, this.#underWay.get(caller)! - 1);
     }
   }
 
-  #load(face: Face): ReturnType<Face["load"]> {
+  /** Loads a face once. */
+  load(face: Face): ReturnType<Face["load"]> {
     return this.#loaded.getOrInsertComputed(face, () => face.load(this.node));
   }
 }

@@ -7,6 +7,8 @@ export interface Lock {
   /** `opaquelocktoken:…`. It is no secret: only its user can submit it. */
   readonly token: string;
   readonly path: string;
+  /** The same without symbolic links. Absent in the locks that 0.7.0 stored. */
+  readonly realPath?: string;
   /** Whether it covers all that is below a folder. */
   readonly deep: boolean;
   readonly exclusive: boolean;

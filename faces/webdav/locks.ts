@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { NineError, type Tree } from "../../9p/mod.ts";
 import { isLive, type Tokens } from "../access/mod.ts";
-import type { Caller } from "../http/mod.ts";
+import type { Caller, FaceNode } from "../http/mod.ts";
 import { locked } from "./answers.ts";
 import { FileLock } from "./file_lock.ts";
 import {
@@ -20,13 +20,13 @@ const SWEEP_MS = 1000;
 
 /**
  * The WebDAV locks of a node. Each is also a small file in `folder`, so that a document that is open while the node
- * restarts can still be saved. A lock ends with its timeout or its access token.
+ * restarts can still be saved. A lock ends with its timeout or its access token. The tree gets a copy of each, for its other clients.
  */
 export class Locks {
   readonly #held = new Map<string, { lock: Lock; fileLock: FileLock }>();
   readonly #changes = new Set<{ path: string; change: Change; done: Promise<void> }>();
 
-  constructor(readonly folder: string, readonly tokens: Tokens) {
+  constructor(readonly folder: string, readonly tokens: Tokens, readonly enforce: FaceNode["enforceLock"]) {
     setInterval(() => this.#sweep(), SWEEP_MS);
     Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
     for (const { name } of Deno.readDirSync(folder)) {
@@ -58,13 +58,13 @@ export class Locks {
         `${lock.user} holds ${LOCKS_PER_USER_MAX} locks, the limit: release some`,
       );
     }
-    this.#store(lock);
+    await this.#store(lock);
     for (const { path, change, done } of [...this.#changes]) if (protects(lock, path, change)) await done;
   }
 
-  refresh(lock: Lock, seconds: number): Lock {
+  async refresh(lock: Lock, seconds: number): Promise<Lock> {
     const next = { ...lock, expires: Date.now() + seconds * 1000 };
-    if (this.#held.has(lock.token)) this.#store(next);
+    if (this.#held.has(lock.token)) await this.#store(next);
     return next;
   }
 
@@ -73,11 +73,15 @@ export class Locks {
     return !exclusive || (await this.#held.get(token)?.fileLock.take(tree) ?? true);
   }
 
-  async remove({ token }: Lock): Promise<void> {
+  async remove({ token }: Pick<Lock, "token">): Promise<void> {
     const held = this.#held.get(token);
     if (!held) return;
     this.#held.delete(token);
-    await Promise.allSettled([held.fileLock.release(), Deno.remove(this.#fileOf(token))]);
+    await Promise.allSettled([
+      this.enforce(token, undefined),
+      held.fileLock.release(),
+      Deno.remove(this.#fileOf(token)),
+    ]);
   }
 
   /** Marks a change as under way. A new lock waits for it, or the file would change under its holder. */
@@ -93,18 +97,21 @@ export class Locks {
     };
   }
 
-  #store(lock: Lock): void {
-    this.#hold(lock);
+  #store(lock: Lock): Promise<void> {
+    const enforcing = this.#hold(lock);
     try {
       Deno.writeTextFileSync(this.#fileOf(lock.token), JSON.stringify(lock));
     } catch {
       // On a full disk the lock lasts until the node stops.
     }
+    return enforcing;
   }
 
-  #hold(lock: Lock): void {
+  #hold(lock: Lock): Promise<void> {
     const fileLock = this.#held.get(lock.token)?.fileLock ?? new FileLock(lock.path, lock.token);
     this.#held.set(lock.token, { lock, fileLock });
+    const { token, realPath: path = lock.path, deep, user, tokenId, expires } = lock;
+    return this.enforce(token, { path, deep, user, device: this.tokens.get(tokenId)?.name, expires });
   }
 
   #sweep(): void {

@@ -34,7 +34,8 @@ const { Allow } = allowBut();
 
 /** The face at /dav. */
 export function webdav(node: FaceNode): Hono<FaceEnv> {
-  const locks = new Locks(join(node.folder, "locks"), new Tokens(node.folder));
+  const locks = new Locks(join(node.folder, "locks"), new Tokens(node.folder), node.enforceLock);
+  node.brokenLocks.subscribe((token) => void locks.remove({ token }));
   const checksums = new Checksums(join(node.folder, "checksums.sqlite"));
   const failedUploads = new FailedUploads();
   const app = faceApp();

@@ -62,7 +62,10 @@ export function attributeOperations(
             file,
             handle,
             call,
-            () => mount.server.setattr!(inner, change, innerHandle(handle), call),
+            () => {
+              if (change.size !== undefined) gate.locks?.checkContents(file, handle, call);
+              return mount.server.setattr!(inner, change, innerHandle(handle), call);
+            },
           ),
           () => reports.tell("setattr", node, undefined, call),
         );
@@ -112,10 +115,13 @@ export function attributeOperations(
           throw new NineError("EOPNOTSUPP", "The file server does not support extended attributes");
         }
         return afterwards(
-          changeFile({ mount, inner }, undefined, call, () =>
-            mount.server.setxattr!(inner, name, value, flags, call)),
-          () =>
-            reports.tell("setattr", node, undefined, call),
+          changeFile(
+            { mount, inner },
+            undefined,
+            call,
+            () => mount.server.setxattr!(inner, name, value, flags, call),
+          ),
+          () => reports.tell("setattr", node, undefined, call),
         );
       }),
   };

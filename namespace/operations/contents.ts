@@ -19,7 +19,7 @@ import { type Handle, innerHandle } from "../handle.ts";
 
 /**
  * Reads and writes the contents of files, directories and symbolic links. Modes were checked when the file
- * was opened, so only policies and borrows are checked here.
+ * was opened, so only policies, borrows and WebDAV locks are checked here.
  */
 export function contentOperations(
   tree: MountTree,
@@ -38,6 +38,7 @@ export function contentOperations(
     data: Uint8Array,
     call: RequestContext,
   ): MaybePromise<number> {
+    gate.locks?.checkContents(file, handle, call);
     const written = file.mount.server.write!(file.inner, innerHandle(handle), offset, data, call);
     if (written instanceof Promise) gate.begun({ kind: "write", file }, written);
     if (events.isWatched) reports.wrote(node, handle, call);

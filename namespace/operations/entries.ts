@@ -71,14 +71,14 @@ export function entryOperations(
     call: RequestContext,
     act: () => MaybePromise<T>,
   ): MaybePromise<T> {
+    const places = [{ mount, inner, name }];
+    const add = () => {
+      gate.locks?.checkNames(places, call);
+      return inMember({ mount, inner }, act, call.signal);
+    };
     return then(
       unions.check({ mount, inner }, call),
-      () =>
-        gate.change(
-          { kind: "write", places: [{ mount, inner, name }] },
-          call,
-          () => inMember({ mount, inner }, act, call.signal),
-        ),
+      () => gate.change({ kind: "write", places }, call, add),
     );
   }
 
@@ -101,6 +101,7 @@ export function entryOperations(
     if (!mount.server.rename) throw new NineError("EROFS", "The file server cannot rename files");
     const places = [{ mount, inner }, { mount: target.mount!, inner: target.inner!, name }];
     const move = () => {
+      gate.locks?.checkNames(places, call);
       const from = events.isWatched ? { dir: tree.holder(node), path: tree.path(node) } : undefined;
       return afterwards(
         mount.server.rename!(inner, target.inner!, name, noReplace, call),
@@ -302,6 +303,7 @@ export function entryOperations(
         const { mount, inner } = notPoint(node, "remove");
         if (!mount.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
         return gate.change({ kind: "write", places: [{ mount, inner }] }, call, () => {
+          gate.locks?.checkNames([{ mount, inner }], call);
           const dir = events.isWatched ? tree.holder(node) : undefined;
           const name = mount.server.name(inner);
           return afterwards(
@@ -340,7 +342,10 @@ export function entryOperations(
           gate.change(
             { kind: "write", file: { mount, inner }, places },
             call,
-            () => mount.server.link!(inner, target.inner!, name, call),
+            () => {
+              gate.locks?.checkNames(places, call);
+              return mount.server.link!(inner, target.inner!, name, call);
+            },
           );
         return afterwards(
           then(checkBoth(node, target, call), link),

@@ -73,7 +73,10 @@ export function openCloseOperations(
     if (!gate.borrows && !(flags & O.TRUNC)) return mount.server.open?.(inner, flags, call);
     const kind = canWrite(flags) || flags & O.TRUNC ? "write" : "read";
     const use: Use = { kind, file, isNonblocking: (flags & O.NONBLOCK) !== 0 };
-    const act = () => mount.server.open?.(inner, flags, call);
+    const act = () => {
+      if (flags & O.TRUNC) gate.locks?.checkContents(file, undefined, call);
+      return mount.server.open?.(inner, flags, call);
+    };
     // Only truncation changes the file. No borrow must wait for the open of a fifo.
     return flags & O.TRUNC ? gate.change(use, call, act) : gate.borrows!.wait(use, call)?.(act) ?? act();
   }
@@ -112,7 +115,7 @@ export function openCloseOperations(
   };
 }
 
-/** Makes the handle of a file that was opened or created, and registers it for borrows. */
+/** Makes the handle of a file that was opened or created, and registers it for borrows and locks. */
 export function newHandle(
   gate: BorrowGate,
   parts: readonly Part[],
@@ -122,5 +125,6 @@ export function newHandle(
 ): Handle {
   const handle = { parts, writes: canWrite(flags), union, dirtySince: undefined };
   gate.borrows?.opened(handle, call);
+  gate.locks?.opened(handle);
   return handle;
 }

@@ -2,7 +2,13 @@ import type { Face } from "../../faces/http/mod.ts";
 
 /** The first face whose path fits gets the request. */
 export const FACES: readonly Face[] = [
-  { at: "/dav", signIn: "basic", answersOptions: true, load: from("../../faces/webdav/mod.ts", "webdav") },
+  {
+    at: "/dav",
+    signIn: "basic",
+    answersOptions: true,
+    judgesLocks: true,
+    load: from("../../faces/webdav/mod.ts", "webdav"),
+  },
   { at: "/mcp", signIn: "bearer", load: from("../../faces/mcp/http.ts", "mcp") },
   { at: "/api/v1/files", signIn: "bearer", load: from("../../faces/contents/mod.ts", "fileRoutes") },
   { at: "/api/v1/uploads", signIn: "bearer", load: from("../../faces/contents/mod.ts", "uploadRoutes") },

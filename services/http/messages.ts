@@ -1,10 +1,16 @@
 import type { WebSettings } from "../../lib/io/http_client.ts";
+import type { PathLock } from "../../namespace/mod.ts";
 import type { HttpListen } from "../../node/config/mod.ts";
 import type { UsersConfig } from "../../node/users/mod.ts";
 import type { WaitingListener } from "../../lib/io/own_address.ts";
 
-/** The Worker gets the settings for its requests to an ACME authority before `Start`, and whenever they may have changed. */
-export type Order = { readonly web: WebSettings } | Start | "stop";
+/**
+ * The Worker gets the settings for its requests to an ACME authority before `Start`, and whenever they may have changed.
+ * `enforced` answers the report of a lock with that `id`, and `broken` is the token of a lock that the tree has ended.
+ */
+export type Order = { readonly web: WebSettings } | Start | "stop" | { readonly enforced: number } | {
+  readonly broken: string;
+};
 
 export interface Wanted extends HttpListen {
   /** The user has not chosen its port, so the node starts even if another program has taken that. */
@@ -35,5 +41,7 @@ export type Report =
   | { readonly kind: "failed"; readonly errno: number; readonly message: string }
   /** Why listeners lack a certificate or cannot renew it; sent when that changes. */
   | { readonly kind: "troubles"; readonly troubles: readonly string[] }
+  /** A WebDAV lock was taken or renewed, or without `lock`, has ended. */
+  | { readonly kind: "lock"; readonly id: number; readonly token: string; readonly lock?: PathLock }
   | { readonly kind: "rested" }
   | { readonly kind: "stopped" };

@@ -1,5 +1,6 @@
 import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "../../node/config/mod.ts";
 import { ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
+import { loadPathLocks, type PathLock } from "../../namespace/mod.ts";
 import { httpFolder, socketOf } from "../../node/home/mod.ts";
 import { type RunningHttp, startHttp } from "./mod.ts";
 import { addRemark, listChanges, withFlags, without } from "../../node/service/changes.ts";
@@ -44,6 +45,15 @@ export const http = declareService({
       })
     );
     node.namespace.markSources(async (path, isDirectory) => (await marks.get()).at(path, isDirectory));
+    const locks = new AtFirstUse(async () =>
+      new (await loadPathLocks()).PathLocks(node.namespace, {
+        // Below /n are other nodes' trees, which have the same names at their tops.
+        isControl: (names) => node.paths.isControl(names[names[0] === "n" ? 2 : 0] ?? ""),
+        onBroken: (token) => running?.breakLock(token),
+      })
+    );
+    const enforceLock = async (token: string, lock: PathLock | undefined) =>
+      lock ? await (await locks.get()).set(token, lock) : (await locks.get()).delete(token);
     let running: RunningHttp | undefined;
     let served = { texts: [] as string[], users: needs.users.running() };
     let applied: Config = config;
@@ -75,7 +85,8 @@ export const http = declareService({
       await running?.stop();
       running = undefined;
       served = { texts: [], users: known };
-      if (listens.length === 0) return;
+      // Without a listener, no client could save or unlock.
+      if (listens.length === 0) return node.namespace.gate.locks?.clear();
 
       running = await startHttp(
         {
@@ -87,7 +98,7 @@ export const http = declareService({
           users: { users: known.users, groups: known.groups },
         },
         web,
-        onRested,
+        { onRested, enforceLock },
       );
       served.texts = wanted(config);
     }

@@ -1,6 +1,7 @@
+import type { FaceNode } from "../../faces/http/mod.ts";
 import type { WebSettings } from "../../lib/io/http_client.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
-import { NineError } from "../../os/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Listening, Order, Report, Start } from "./messages.ts";
 
 export interface RunningHttp {
@@ -8,14 +9,20 @@ export interface RunningHttp {
   /** Why listeners lack a certificate or cannot renew it. */
   troubles(): readonly string[];
   configureWeb(settings: WebSettings): void;
+  breakLock(token: string): void;
   stop(): Promise<void>;
 }
 
+export interface HttpHooks {
+  /** Requests have ceased. */
+  onRested?(): void;
+  enforceLock: FaceNode["enforceLock"];
+}
+
 /**
- * Resolves when all listeners are open or wait for their addresses, and throws any other failure. From then on the Worker is supervised. `onRested` is
- * called when requests have ceased.
+ * Resolves when all listeners are open or wait for their addresses, and throws any other failure. From then on the Worker is supervised.
  */
-export async function startHttp(start: Start, web: WebSettings, onRested?: () => void): Promise<RunningHttp> {
+export async function startHttp(start: Start, web: WebSettings, hooks: HttpHooks): Promise<RunningHttp> {
   const listening = Promise.withResolvers<void>();
   let { listens } = start;
   let errors: readonly string[] = [];
@@ -38,8 +45,13 @@ export async function startHttp(start: Start, web: WebSettings, onRested?: () =>
           listening.reject(new NineError(report.errno, report.message));
           thread.kill(report.message);
         } else if (report.kind === "troubles") errors = report.troubles;
-        else if (report.kind === "rested") onRested?.();
-        else thread.kill();
+        else if (report.kind === "rested") hooks.onRested?.();
+        else if (report.kind === "lock") {
+          hooks.enforceLock(report.token, report.lock).then(
+            () => thread.post({ enforced: report.id }),
+            (thrown) => thread.kill(reasonOf(thrown)),
+          );
+        } else thread.kill();
       },
       onExit(reason) {
         running = undefined;
@@ -70,6 +82,7 @@ export async function startHttp(start: Start, web: WebSettings, onRested?: () =>
         web = settings;
         running?.post({ web });
       },
+      breakLock: (token) => running?.post({ broken: token }),
       stop: () => child.close(),
     };
   } catch (thrown) {

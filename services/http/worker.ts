@@ -5,6 +5,9 @@ import { Files } from "../../faces/client/files/mod.ts";
 import { Callers, CLIENT_TIMEOUT_MS, Gate, logFault, PartNotes } from "../../faces/http/mod.ts";
 import { configureWeb } from "../../lib/io/http_client.ts";
 import { supervised } from "../../lib/supervisor/mod.ts";
+import type { PathLock } from "../../namespace/mod.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
+import { ignoreErrnoSync, Subscribers } from "../../os/mod.ts";
 import { delegatedUname, hasUser, loadUsers } from "../../node/users/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import { FACES } from "./faces.ts";
@@ -29,12 +32,19 @@ const REST_CHECK_MS = 5000;
 
 supervised();
 
+/** Ends the wait for the answer to each report of a lock. */
+const enforcing = new Map<number, () => void>();
+let lastLockId = 0;
+const brokenLocks = new Subscribers<[token: string]>();
+
 // "stop" may come before the listeners are open.
 let stop = (): void | Promise<void> => port.postMessage({ kind: "stopped" });
 
 port.onmessage = ({ data }) => {
   if (data === "stop") return stop();
   if ("web" in data) return configureWeb(() => Promise.resolve(data.web));
+  if ("enforced" in data) return enforcing.get(data.enforced)?.();
+  if ("broken" in data) return brokenLocks.emit(data.broken);
   serve(data).catch((thrown) =>
     port.postMessage({ kind: "failed", errno: errnoOf(thrown), message: reasonOf(thrown) })
   );
@@ -50,8 +60,8 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   // The machine may have got the user since this Worker started.
   const isUser = (name: string | undefined) => hasUser(known, name) || hasUser(loadUsers(users), name);
   const parts = new PartNotes(folder);
-  async function connect(grant: Grant): Promise<Files> {
-    const options = { uname: delegatedUname(grant), principals, sendsBytes: false };
+  async function connect(grant: Grant, isOfWebdav?: true): Promise<Files> {
+    const options = { uname: delegatedUname({ ...grant, isOfWebdav }), principals, sendsBytes: false };
     const tree = await Tree.dial({ net: "unix", path: socket }, options);
     return new Files(tree, parts.journalOf(grant, () => tree.client.end !== undefined));
   }
@@ -75,6 +85,7 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   sweep();
   const callers = new Callers(new Tokens(folder), owner.name, connect, isUser);
   const visitors = new Callers(new Tokens(folder, "links"), owner.name, connect, isUser);
+  const davCallers = new Callers(new Tokens(folder), owner.name, (grant) => connect(grant, true), isUser);
   const listeners: Listener[] = [];
   const outerUrls = () => listeners.flatMap(({ outerUrl }) => outerUrl ?? []);
   const stopping = new AbortController();
@@ -92,6 +103,8 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
       hasUser: isUser,
       outerUrls,
       ping,
+      enforceLock,
+      brokenLocks,
       connectAsOwner,
       fingerprint,
       setupRights,
@@ -99,7 +112,12 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
     },
     callers,
     visitors,
+    davCallers,
   );
+  // Locks from before a restart bind other clients, also if no WebDAV request comes.
+  if (ignoreErrnoSync(["ENOENT"], () => listDirectory(`${folder}/locks`))?.length) {
+    await gate.load(FACES.find(({ judgesLocks }) => judgesLocks)!);
+  }
   reportRests(gate);
   let hasStarted = false;
   function reportListeners(): void {
@@ -127,10 +145,18 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
     await within(DRAIN_MS, Promise.allSettled(all.map((listener) => listener.close())));
     callers.close();
     visitors.close();
+    davCallers.close();
     port.postMessage({ kind: "stopped" });
   };
   hasStarted = true;
   reportListeners();
+}
+
+async function enforceLock(token: string, lock: PathLock | undefined): Promise<void> {
+  const id = ++lastLockId;
+  port.postMessage({ kind: "lock", id, token, lock });
+  await new Promise<void>((resolve) => enforcing.set(id, resolve));
+  enforcing.delete(id);
 }
 
 function reportRests(gate: Gate): void {

@@ -33,8 +33,13 @@ export interface VolumeLinesOptions {
   changeLocal(name: string, change: (globs: readonly string[]) => string[]): Promise<void>;
   /** Changes the bounds that a volume's history has of its own, also in `lux9.yaml`. */
   changeRetention(name: string, change: (before: RetentionConfig) => RetentionConfig): Promise<void>;
-  /** Changes a volume's files past the namespace, when no borrow is in the way. */
-  change(name: string, by: RequestContext, act: () => Promise<void>): MaybePromise<void>;
+  /** Changes a volume's files at and below `names` past the namespace, when no borrow or WebDAV lock is in the way. */
+  change(
+    name: string,
+    names: readonly string[],
+    by: RequestContext,
+    act: () => Promise<void>,
+  ): MaybePromise<void>;
   /** Reports that the files at a path were restored. */
   restored(path: string, by: RequestContext): Promise<void>;
 }
@@ -54,7 +59,12 @@ export function volumeLines(
     const journals = () => COMPANIONS.filter((suffix) => inoAt(store.index, names.join("/") + suffix));
     await store.lag();
     const earlier = journals();
-    await options.change(volume, by, () => store.restore(name, names, before, by.user.name, namesIn(former)));
+    await options.change(
+      volume,
+      names,
+      by,
+      () => store.restore(name, names, before, by.user.name, namesIn(former)),
+    );
     const suffixes = names.length === 0 ? [] : new Set([...earlier, ...journals()]);
     for (const at of options.placesOf(volume)) {
       const top = [at.replace(/\/$/, ""), ...names].join("/") || "/";

@@ -122,9 +122,14 @@ export const volumes = declareService({
       removed: (name) => settings.remove(name),
       changeLocal: (name, change) => settings.changeLocal(name, change),
       changeRetention: (name, change) => settings.changeRetention(name, change),
-      // A restore also reaches files by their hard links, and those that were moved away.
-      change: (name, by, act) =>
-        namespace.gate.change({ kind: "move", places: [{ store: volumeStore(name), names: [] }] }, by, act),
+      change(name, names, by, act) {
+        const store = volumeStore(name);
+        // A restore also reaches files by their hard links, and those that were moved away.
+        return namespace.gate.change({ kind: "move", places: [{ store, names: [] }] }, by, () => {
+          namespace.gate.locks?.checkNames([{ store, names }], by);
+          return act();
+        });
+      },
       restored: (path, by) => namespace.restored(path, by),
     });
 

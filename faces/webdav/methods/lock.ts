@@ -1,5 +1,6 @@
 /** LOCK and UNLOCK, RFC 4918 sections 9.10 and 9.11. */
-import { NineError } from "../../../os/mod.ts";
+import { posix } from "node:path";
+import { NineError, realPath } from "../../../9p/mod.ts";
 import type { FileInfo } from "../../client/files/mod.ts";
 import { HttpError } from "../../http/mod.ts";
 import { lockTokenOf } from "../if_header.ts";
@@ -18,16 +19,19 @@ export async function lock(request: DavRequest): Promise<Response> {
   const seconds = grantedSeconds(request.raw.headers.get("Timeout"));
   const body = await xmlBody(request, "lockinfo");
   if (!body) return await refresh(request, seconds);
+  const wanted = lockInfoOf(body);
+  const deep = depthOf(request, 0, Infinity) === Infinity;
+  await checkParent(resource, files);
   const lock: Lock = {
-    ...lockInfoOf(body),
+    ...wanted,
     token: `opaquelocktoken:${crypto.randomUUID()}`,
     path,
-    deep: depthOf(request, 0, Infinity) === Infinity,
+    realPath: await realPathOf(request),
+    deep,
     user: caller.user,
     tokenId: caller.tokenId,
     expires: Date.now() + seconds * 1000,
   };
-  await checkParent(resource, files);
   // A reader must not be able to block writers.
   if (resource.info) await checkWritable(request);
   else checkLocks(request, path, "bind");
@@ -44,6 +48,11 @@ export async function lock(request: DavRequest): Promise<Response> {
     await locks.remove(lock);
     throw thrown;
   }
+}
+
+async function realPathOf({ files: { tree }, resource: { path, info } }: DavRequest): Promise<string> {
+  if (info) return await realPath(tree.root, path);
+  return posix.join(await realPath(tree.root, posix.dirname(path)), posix.basename(path));
 }
 
 function lockInfoOf(body: XmlElement): Pick<Lock, "exclusive" | "owner"> {
@@ -70,7 +79,7 @@ async function refresh(request: DavRequest, seconds: number): Promise<Response> 
   await checkHolder(request, lock);
   // A restart of the node has ended the 9P lock.
   await renewFileLock(request, info);
-  return lockAnswer(request, 200, locks.refresh(lock, seconds));
+  return lockAnswer(request, 200, await locks.refresh(lock, seconds));
 }
 
 /** Puts the 9P lock of the request's own lock on a file. A failure leaves the WebDAV lock in force, and fails no save. */

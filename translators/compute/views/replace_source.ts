@@ -71,10 +71,15 @@ export async function replaceSource(
   source: Source,
   { attr: before, holder }: Found,
   contents: Readable,
-  { user: { name: user, groups, standing }, session, tag, signal }: RequestContext,
+  { user: { name: user, groups, standing, isOfWebdav }, session, tag, signal }: RequestContext,
 ): Promise<void> {
   const { dir, name } = source;
-  const call: RequestContext = { user: { name: user, groups, standing: "owner" }, session, tag, signal };
+  const call: RequestContext = {
+    user: { name: user, groups, standing: "owner", isOfWebdav },
+    session,
+    tag,
+    signal,
+  };
   const uninterrupted = { ...call, signal: new AbortController().signal };
   // A volume keeps no history of an abandoned file with such a name.
   const temporary = `.lux9-part-${crypto.getRandomValues(new Uint8Array(12)).toHex()}`;
