@@ -3,7 +3,7 @@ import { pathToFileURL } from "node:url";
 import { inFolder } from "../tests/support/lux9_command.ts";
 import { openSqlite } from "./sqlite.ts";
 
-Deno.test("openSqlite creates and opens a database through symlinks, and keeps the options of a URL", () =>
+Deno.test("openSqlite creates and opens a database through symlinks, and keeps the options of a URI", () =>
   inFolder(async (folder) => {
     await Deno.mkdir(`${folder}/real`);
     await Deno.symlink("real", `${folder}/link`);
@@ -12,7 +12,7 @@ Deno.test("openSqlite creates and opens a database through symlinks, and keeps t
       db.exec("CREATE TABLE notes (text); INSERT INTO notes VALUES ('milk')");
     }
     await Deno.symlink("link/new.db", `${folder}/linked.db`);
-    using db = openSqlite(new URL("?immutable=1", pathToFileURL(`${folder}/linked.db`)));
+    using db = openSqlite(`${pathToFileURL(`${folder}/linked.db`)}?immutable=1`);
     assert.equal(db.prepare("SELECT text FROM notes").get().text, "milk");
     assert.throws(() => db.exec("DELETE FROM notes"), /readonly/);
     assert.throws(() => openSqlite(`${folder}/link/missing/new.db`), /unable to open/);

@@ -51,10 +51,10 @@ export function readDatabase(folder: string): DatabaseRead {
 function openImmutable(folder: string, before: string): DatabaseRead {
   const url = pathToFileURL(resolve(folder, DATABASE));
   url.searchParams.set("immutable", "1");
-  return { ...opened(url), isTorn: () => fingerprintOf(folder) !== before };
+  return { ...opened(url.href), isTorn: () => fingerprintOf(folder) !== before };
 }
 
-function opened(path: string | URL): Omit<DatabaseRead, "isTorn"> {
+function opened(path: string): Omit<DatabaseRead, "isTorn"> {
   const db = openSqlite(path, { readOnly: true });
   try {
     // SQLite reads the file only at the first statement.
