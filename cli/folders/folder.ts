@@ -145,7 +145,8 @@ function defineAdd(command: Command): void {
 Either side may be missing, or have files: each gets those of the other. Where
 they differ, the folder's file becomes NAME.conflict-…. Files that the volume
 has deleted or moved wait for lux9 folder confirm. For a folder that is synced
-already, this changes only the settings that you name.
+already, this changes only the settings that you name. A folder that you have
+removed goes on where it was, with its PATH, direction and exclusions.
 In a mesh and without a PATH, a terminal asks whether to share the folder with
 all members. Otherwise it stays private, in a new volume if /data is shared.
 

@@ -55,9 +55,7 @@ async function remove(given: string, { force, forget, ...options }: Options): Pr
   const lost = await lostFolderOf(tree, folder);
   if (lost) warn(visible(`${lostFolderText(lost)}. Until you do either, lux9 status --check fails`));
   else if (row?.backup) {
-    warn(
-      "Its backup gets no more changes. lux9 folder add would make it an ordinary synced folder, without its exclusions",
-    );
+    warn("Its backup gets no more changes. If you add the folder again, it gets its exclusions back");
   }
   if (row && !forget && isGone(row)) {
     warn(

@@ -3,7 +3,7 @@ import type { Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { exists, isWithin, reasonOf, resolvePath } from "../../os/mod.ts";
 import { Exit } from "../base/exit.ts";
-import { volumeNameOf } from "../../services/jobs/folders/default_place.ts";
+import { backupNameOf } from "../../services/jobs/folders/volume_name.ts";
 import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
 import { homeOf } from "../base/home.ts";
 import { withNode } from "../mesh/with_mesh.ts";
@@ -49,7 +49,7 @@ export async function volumeOfFolder(
     const part = verb === "restore" ? ", and choose a part of it with --path" : "";
     throw new Exit("failed", visible(`${path} is only a part of ${found.folder}: name that folder${part}`));
   }
-  const usual = volumeNameOf(path).slice(0, 60);
+  const usual = backupNameOf(path);
   if (!READING.includes(verb) || known.some(({ volume }) => volume === usual)) {
     throw new Exit(
       "failed",

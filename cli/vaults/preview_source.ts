@@ -28,7 +28,7 @@ export async function previewSource(
   options: BackupOptions & ConnectOptions,
 ): Promise<void> {
   const { path } = vaultArgument(vault);
-  const known = await knownAt(options);
+  const known = await knownAt(what, options);
   const { named, isNew } = findSource(TERMINAL, what, path, options, known);
   if (named === undefined) throw new Exit("usage", "--dry-run is for --new-key, or for a folder");
   const { folder, survey } = named;
@@ -84,10 +84,10 @@ export async function previewNewKey(
 }
 
 /** A dry run starts no node, which would sync. A home without folders needs none, as before its first backup. */
-async function knownAt(options: ConnectOptions): Promise<Known> {
+async function knownAt(what: string, options: ConnectOptions): Promise<Known> {
   try {
     await using tree = await connectToNode(options);
-    return await knownOf(tree);
+    return await knownOf(tree, what);
   } catch (thrown) {
     if (!(thrown instanceof Exit) || options.addr !== undefined) throw thrown;
     const home = homeOf(options.home);

@@ -57,6 +57,8 @@ export interface VolumeHealth {
   readonly folderBytes?: number;
   /** The thin folders that it reads from although they are no longer synced, with their paths in the tree. */
   readonly detachedFolders?: readonly { readonly folder: string; readonly path?: string }[];
+  /** The removed folder that it was made for, if it has no folder or vault now. `isSpare`: it is unchanged, and the folder is still there. */
+  readonly leftBy?: { readonly folder: string; readonly isSpare: boolean };
   /** Only with a bound or a pin. `vault` takes the contents that leave. */
   readonly cache?: CacheStatus & { readonly vault?: string };
   /** It is bounded, and its synced folders have all files that it has evicted. */

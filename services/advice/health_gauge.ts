@@ -28,6 +28,7 @@ import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
 import type { NestedFolder } from "../folders/mod.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import { isSecondCopy, vaultGap } from "../vaults/vault_verdict.ts";
+import { leftBy } from "./left_volume.ts";
 import { metadataOf } from "./metadata_of.ts";
 import { tokensRestoredMs } from "./restored_tokens.ts";
 
@@ -146,6 +147,8 @@ export function healthGauge(node: Gauged): (effort: Effort) => Promise<Health> {
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           ...!isQuick && isShort(disk) && { secondCopies: await node.secondCopiesOf(name, at) },
           folders: folders.map(({ folder }) => folder),
+          ...known?.length === 0 && vaults.length === 0 && !facts.shared &&
+            { leftBy: await leftBy(store, at) },
           ...unfinishedFiles.length > 0 && { unfinishedFiles },
           outerBackups,
           damage: gauge.damage(),

@@ -17,6 +17,7 @@ export type GaugedStore = Pick<
   | "hasStuckWrites"
   | "index"
   | "isFull"
+  | "log"
   | "lag"
   | "report"
   | "state"

@@ -40,6 +40,7 @@ import {
   removalRefusal,
   type ThinSource,
 } from "./thin_removal.ts";
+import { FolderMemory } from "./folder_memory.ts";
 import { BackupFolders } from "./backup_folders.ts";
 import type { NodeFoldersOptions } from "./options.ts";
 import { type BackedUpFolder, folderReports } from "./folder_reports.ts";
@@ -69,6 +70,9 @@ export class NodeFolders {
   /** All that run, by the path of the folder. */
   readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec; readonly real: string }>();
   readonly #backups: BackupFolders;
+  readonly #memory: FolderMemory;
+  /** The openings of volumes that the index of a removed folder has been told of. */
+  readonly #notedOpenings = new Set<string>();
   #declared = new Map<
     string,
     {
@@ -87,6 +91,7 @@ export class NodeFolders {
     this.#home = Deno.realPathSync(options.home).replace(/(\.encrypted)\/open\/home$/, "$1");
     this.#access = namespaceAccess(options);
     this.#backups = new BackupFolders(options);
+    this.#memory = new FolderMemory(options);
     this.#engine = this.#newRunner();
   }
 
@@ -247,12 +252,13 @@ export class NodeFolders {
     );
     for (const [name, { entry, running }] of this.#declared) {
       if (stays(name)) continue;
+      const isSynced = running !== undefined && running.trouble === undefined;
       await running?.stop();
       this.#declared.delete(name);
       if (wanted.has(name)) continue;
+      await this.#memory.note(entry, isSynced);
       await this.#backups.updateMark(entry, "removed");
     }
-    // With an old index, a folder that is added again would pass on the deletions of the time between.
     this.#engine.retireIndexes((name) => name.startsWith(PREFIX) && !wanted.has(name));
     const before = this.#declared;
     this.#declared = new Map(
@@ -262,6 +268,23 @@ export class NodeFolders {
       if (before.has(name)) continue;
       if (entry.paused) await this.#notePaused(name, entry);
       if (entry.direction !== "receive-only") await this.#backups.updateMark(entry, "added");
+      await this.#memory.note(entry);
+    }
+    await this.#keepRemoved(entries);
+  }
+
+  /** Keeps the indexes of removed folders while their volumes exist. Like paused ones, they must hear of a volume that has gone back. */
+  async #keepRemoved(declared: readonly FolderEntry[]): Promise<void> {
+    const removed = await this.#memory.noteRemovals(declared);
+    // A folder that has just been added has yet to take its index.
+    this.#engine.expireIndexes(new Set([...removed.map(({ entry }) => entry), ...declared].map(nameOf)));
+    for (const { entry, store } of removed) {
+      const key = store && `${nameOf(entry)} ${openingOf(store).id}`;
+      if (key === undefined || this.#notedOpenings.has(key)) continue;
+      await this.#engine.noteRetired(nameOf(entry), openingOf(store!)).then(
+        () => this.#notedOpenings.add(key),
+        (thrown) => this.#options.onError(entry.folder, entry.path, reasonOf(thrown)),
+      );
     }
   }
 
@@ -545,7 +568,10 @@ export class NodeFolders {
     const volume = direction === "receive-only" ? undefined : await volumeAt(this.#options, path);
     if (!before) {
       const real = await fromShare(folder, realPath(folder, false));
-      if (volume !== undefined) backup ??= await this.#backups.inherited(volume, { folder, path });
+      if (volume !== undefined) {
+        backup ??= (await this.#memory.formerEntry(volume, { folder, path }))?.backup ??
+          await this.#backups.inherited(volume, { folder, path });
+      }
       this.#checkPlace({ folder, path, backup, real });
       await fromShare(folder, checkFolder(folder, real));
       await this.#checkPath(path);

@@ -87,6 +87,8 @@ export interface Line {
   readonly isOnSameDisk?: boolean;
   /** It reports refused saves, whose texts `dismiss NAME` in `/overview.ctl` deletes. */
   readonly hasKeptTexts?: boolean;
+  /** Set on the `backup` line of a volume that this removed folder has left behind. */
+  readonly leftBy?: string;
   /** Another line reports the cause of this one. */
   readonly isConsequence?: boolean;
   readonly isAway?: boolean;

@@ -19,6 +19,8 @@ import { loadFormat, vaultsOf } from "../jobs/vaults/client.ts";
 import { type Form, homeOption, isPath, restoreCommand } from "./form_text.ts";
 import { checkBackup, deleteVolume, removeBackup, removeFolderBy } from "./upkeep_forms.ts";
 import { freeVolumeName } from "../jobs/folders/default_place.ts";
+import { lastRemoved } from "../folders/known_folders.ts";
+import { formerSyncOf, removedFolders } from "../jobs/folders/removed_folders.ts";
 import { newVolumeNameOf } from "../jobs/folders/volume_name.ts";
 import type { WebFrontEnd } from "./web_front_end.ts";
 import type { VolumeStatus } from "../mesh/mod.ts";
@@ -92,13 +94,19 @@ async function backup(ui: WebFrontEnd, tree: Tree, form: Form<"backup">): Promis
 
 /** A folder that was removed would get a second volume, and all its files would be stored again. */
 async function confirmSeparateBackup(ui: WebFrontEnd, tree: Tree, folder: string): Promise<void> {
-  const volume = newVolumeNameOf(folder);
+  const former = await formerSyncOf(tree, folder);
+  // The job continues the backup of such a folder by itself.
+  if (former?.entry.backup) return;
+  const volume = former?.volume ?? newVolumeNameOf(folder);
   const isInUse = (await foldersOf(tree)).some((one) =>
     one.folder === folder || isWithin(one.path, `/vol/${volume}`)
   );
   if (isInUse || !(await vaultsOf(tree)).vaults.some((row) => row.volume === volume)) return;
+  const origin = former ?? lastRemoved((await removedFolders(tree)).filter((one) => one.volume === volume));
   ui.confirm(
-    `The volume ${volume} has a backup, and no folder now. If it was this folder's, cancel and use "Add a folder" to go on with that backup.\n` +
+    `The volume ${volume} has a backup, and no folder now. ${
+      origin ? `It came from the folder ${origin.entry.folder}. ` : ""
+    }If it was this folder's, cancel and use "Add a folder" to go on with that backup.\n` +
       "Start a separate backup, which stores all files again?",
   );
 }

@@ -46,21 +46,19 @@ Deno.test("a folder is recognised", async (t) => {
     });
   }
 
-  await t.step("a folder that is added again, and a copy beside it, delete nothing", async () => {
-    for (const suffix of ["", ".copy"]) {
-      const f = await lab.folder(FILES).add();
-      // History can miss a file that lives for less than two seconds.
-      await order(lab.node.client, ["snapshot", "create", "data", `before${suffix}`], "/ctl");
-      await f.order("rm");
-      await lab.node.client.remove(`${f.path}/deleted`);
-      Deno.removeSync(f.at("gone"));
-      await sh('cp -a "$1" "$1.copy"', f.folder);
-      const again = await new SyncedFolder(lab.node, f.folder + suffix, f.path).add();
-      assert.deepEqual(again.onDisk(), FILES);
-      assert.match((await again.status()).reason!, /are not sent: deleted\. /);
-      await again.order("confirm");
-      await again.has(FILES);
-    }
+  await t.step("a copy beside a removed folder deletes nothing", async () => {
+    const f = await lab.folder(FILES).add();
+    // History can miss a file that lives for less than two seconds.
+    await order(lab.node.client, ["snapshot", "create", "data", "before"], "/ctl");
+    await f.order("rm");
+    await lab.node.client.remove(`${f.path}/deleted`);
+    Deno.removeSync(f.at("gone"));
+    await sh('cp -a "$1" "$1.copy"', f.folder);
+    const again = await new SyncedFolder(lab.node, `${f.folder}.copy`, f.path).add();
+    assert.deepEqual(again.onDisk(), FILES);
+    assert.match((await again.status()).reason!, /are not sent: deleted\. /);
+    await again.order("confirm");
+    await again.has(FILES);
   });
 
   await t.step("a backup in its place takes nothing back in time", async () => {

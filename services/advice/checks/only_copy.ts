@@ -16,6 +16,8 @@ export const onlyCopy: Check = {
       const isWhole = !gaps.some(({ stage }) => stage === "volume");
       if (names === 0 || isWhole && contentBytes === 0 || otherCopies + Number(isWhole) >= 2) return [];
       if (volume.hasAllInFolders && otherCopies > 0) return [];
+      // The user has ended its sync, and has the files in the folder.
+      if (volume.leftBy?.isSpare && isWhole) return [];
       const size = `It has ${bytesText(contentBytes)} in ${counted(names, "file")}`;
       const count = isWhole || otherCopies > 0 ? "only one copy" : "no copy";
       if (cache?.bytesMax) return [boundedProblem(volume, cache.bytesMax)];

@@ -2,7 +2,7 @@ import { appendFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { within } from "../../../lib/async/pause.ts";
 import { STALL_MS } from "../../../lib/stages/mod.ts";
-import { ignoreErrno, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
+import { exists, ignoreErrno, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import {
   type CallChannel,
   type CallMessage,
@@ -15,7 +15,15 @@ import {
 } from "../../../lib/supervisor/mod.ts";
 import { folderChannel, THIN_TARGET } from "./folder_channel.ts";
 import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
-import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retireIndexFile } from "./index_files.ts";
+import {
+  expireIndexFiles,
+  indexFilesIn,
+  isRetired,
+  openingsFile,
+  removeIndexFile,
+  retiredFile,
+  retireIndexFile,
+} from "./index_files.ts";
 import type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
 import { TreeSide } from "./tree/tree_side.ts";
 import type {
@@ -215,15 +223,26 @@ export class FolderRunner {
     await ignoreErrno(["ENOENT"], appendFile(file, `${id} ${after}\n`, { flush: true }));
   }
 
+  /** Likewise for a folder that was removed. */
+  async noteRetired(name: string, { id, after }: VolumeAccess["opening"]): Promise<void> {
+    const file = retiredFile(`${this.#indexFolder}/${name}.sqlite`);
+    if (exists(file)) await appendFile(openingsFile(file), `${id} ${after}\n`, { flush: true });
+  }
+
   removeIndex(name: string): void {
     removeIndexFile(`${this.#indexFolder}/${name}.sqlite`);
   }
 
-  /** Sets indexes aside. Only a folder that has moved goes on from such an index. */
+  /** Sets indexes aside. Only the same folder goes on from such an index, at any path. */
   retireIndexes(isOver: (name: string) => boolean): void {
     for (const file of indexFilesIn(this.#indexFolder)) {
       if (!isRetired(file) && isOver(basename(file, ".sqlite"))) retireIndexFile(file);
     }
+  }
+
+  /** Deletes the indexes that were set aside long ago, except for those with these names. */
+  expireIndexes(kept: ReadonlySet<string>): void {
+    expireIndexFiles(this.#indexFolder, kept);
   }
 
   #workerError(): string {

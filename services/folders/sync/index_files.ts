@@ -1,4 +1,5 @@
-/** The files of the folders' indexes. Those of removed folders are kept for a while, in case the folder was only moved. */
+/** The files of the folders' indexes. Those of removed folders are set aside, in case the folder is added again. */
+import { basename } from "node:path";
 import { listDirectory } from "../../../os/libc/mod.ts";
 import { isPresent, removeQuietly, statIfThere } from "../../../os/mod.ts";
 import { sqlitePaths } from "../../../lib/sqlite_paths.ts";
@@ -45,14 +46,22 @@ export function retireIndexFile(file: string): void {
   }
 }
 
-/** The indexes in a directory, the newest first. Removes the retired ones whose time is over. */
+/** The indexes in a directory, the newest first. */
 export function indexFilesIn(dir: string): string[] {
-  const found: { file: string; ageMs: number }[] = [];
-  for (const name of isPresent(dir) ? listDirectory(dir) : []) {
-    const file = `${dir}/${name}`;
-    const ageMs = Date.now() - Number(statIfThere(file)?.mtime);
-    if (isRetired(file) && ageMs > RETIRED_MS_MAX) removeIndexFile(file);
-    else if (isRetired(file) || file.endsWith(".sqlite")) found.push({ file, ageMs });
+  return (isPresent(dir) ? listDirectory(dir) : [])
+    .filter((name) => isRetired(name) || name.endsWith(".sqlite"))
+    .map((name) => ({ file: `${dir}/${name}`, ageMs: ageMsOf(`${dir}/${name}`) }))
+    .sort((a, b) => a.ageMs - b.ageMs).map(({ file }) => file);
+}
+
+/** Removes the retired indexes whose names are not `kept`. They get some time, since 0.7.0 has listed its removed folders nowhere. */
+export function expireIndexFiles(dir: string, kept: ReadonlySet<string>): void {
+  for (const file of indexFilesIn(dir).filter(isRetired)) {
+    const isKept = kept.has(basename(file, retiredFile(".sqlite")));
+    if (!isKept && ageMsOf(file) > RETIRED_MS_MAX) removeIndexFile(file);
   }
-  return found.sort((a, b) => a.ageMs - b.ageMs).map(({ file }) => file);
+}
+
+function ageMsOf(file: string): number {
+  return Date.now() - Number(statIfThere(file)?.mtime);
 }

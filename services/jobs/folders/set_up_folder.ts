@@ -16,7 +16,11 @@ import { visible } from "../../../lib/text/escape.ts";
 import { checkFolder } from "./folder_space.ts";
 import { basename } from "node:path";
 import type { MeshStatus } from "../../mesh/mod.ts";
-import { backupNameOf, freePath, freeVolumeName, meshSyncWords } from "./default_place.ts";
+import type { FolderEntry } from "../../folders/settings.ts";
+import { lastRemoved } from "../../folders/known_folders.ts";
+import { freePath, freeVolumeName, meshSyncWords } from "./default_place.ts";
+import { formerSyncOf, type RemovedFolder, removedFolders } from "./removed_folders.ts";
+import { backupNameOf } from "./volume_name.ts";
 import { typedPath } from "./typed_path.ts";
 import { wantsSharing } from "./wants_sharing.ts";
 import { addFlags } from "../../folders/sync/add_flags.ts";
@@ -41,14 +45,19 @@ export async function setUpFolder(
 ): Promise<{ words: string[]; direction: string } | undefined> {
   const folder = await folderOf(tree, given);
   const synced = await foldersOf(tree);
-  const before = synced.find((one) => one.folder === folder);
+  const before: FolderEntry | undefined = synced.find((one) => one.folder === folder) ??
+    (await formerSyncOf(tree, folder, path && resolvePath(path)))?.entry;
   const direction = directionAfter(before?.direction ?? "both", { receiveOnly, sendOnly });
   path ??= before?.path;
   if (path === undefined) {
     checkNotMovedThin(folder, synced);
     warnOfMoves(ui, folder, synced);
     const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
-    path = freePath(`/data/${basename(folder)}`, [...mounts, ...synced].map((one) => one.path));
+    // The path of a removed folder still has that one's files.
+    const removed = (await removedFolders(tree)).map(({ entry }) => entry).filter((one) =>
+      one.folder !== folder
+    );
+    path = freePath(`/data/${basename(folder)}`, [...mounts, ...synced, ...removed].map((one) => one.path));
     const text = await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json"));
     const mesh: MeshStatus | undefined = text && JSON.parse(text);
     if (mesh?.mesh) {
@@ -111,16 +120,24 @@ export async function setUpInOwnVolume(
   const volumes = await volumesOf(tree);
   const isNamesake = (one: string) =>
     one === name || !isChosen && one.replace(/-\d+$/, "") === name.slice(0, 60);
-  for (const volume of volumes.filter((one) => isNamesake(one.name))) {
+  // A new volume would leave the folder's history, backup and share behind.
+  const goOnWith = async (path: string, before: FolderRow["direction"] = "both"): Promise<void> => {
+    const direction = options.sendOnly ? "send-only" : before;
+    const wanted = { folder, path, direction, thin: options.thin, typed: given };
+    await syncFolder(ui, tree, { ...wanted, thin: await checkFolder(ui, tree, wanted) });
+  };
+  const own = await formerSyncOf(tree, folder, isChosen ? `/vol/${name}` : undefined);
+  if (own && ui.saysYes(returnQuestion(folder, own))) {
+    return await goOnWith(own.entry.path, own.entry.direction);
+  }
+  const removed = await removedFolders(tree);
+  for (const volume of volumes.filter((one) => isNamesake(one.name) && one.name !== own?.volume)) {
     const path = `/vol/${volume.name}`;
     if (!volume.at.includes(path) || synced.some((one) => volume.at.some((at) => isWithin(one.path, at)))) {
       continue;
     }
-    // A new volume would leave the folder's history, backup and share behind.
-    if (!ui.saysYes(continuationQuestion(folder, volume.name))) continue;
-    const direction = options.sendOnly ? "send-only" : "both";
-    const wanted = { folder, path, direction, thin: options.thin, typed: given } as const;
-    return await syncFolder(ui, tree, { ...wanted, thin: await checkFolder(ui, tree, wanted) });
+    const origin = lastRemoved(removed.filter((one) => one.volume === volume.name))?.entry.folder;
+    if (ui.saysYes(reuseQuestion(folder, volume.name, origin))) return await goOnWith(path);
   }
   if (isChosen && volumes.some((one) => one.name === name)) {
     throw new Exit("failed", `This node already has a volume ${name}: choose another name for the volume`);
@@ -132,11 +149,23 @@ export async function setUpInOwnVolume(
   });
 }
 
-function continuationQuestion(folder: string, volume: string): string {
+function returnQuestion(folder: string, { volume, entry }: RemovedFolder): string {
   return [
-    `The volume ${volume} has no folder now. If it was this folder's, you can go on with its history, its backup and its share.`,
+    `The volume ${volume} has no folder now at ${entry.path}. That came from this folder, ${entry.folder}.`,
+    "You can go on where it was, with its history, its backup and its share. The edits and deletions since then are synced in both directions.",
+    `Sync ${folder} with ${volume}? With No, it gets a new volume.`,
+  ].map(visible).join("\n");
+}
+
+/** `origin` is the folder that the volume had last. */
+function reuseQuestion(folder: string, volume: string, origin: string | undefined): string {
+  const from = origin === undefined
+    ? "This node does not know which folder it came from"
+    : `It came from the folder ${visible(origin)}, and this is another directory`;
+  return [
+    `The volume ${volume} has no folder now. ${from}. If it has this folder's files, you can go on with its history, its backup and its share.`,
     "The volume, and all nodes that share it, then get the folder's files, except for those that .lux9ignore names. A file that differs may become a conflict.",
-    "Files that the folder lacks are put into it. But if it was missing when you removed it, they count as deleted, and stay only in History.",
+    "The volume's files that the folder lacks are put into it.",
     visible(`Sync ${folder} with ${volume}? With No, it gets a new volume.`),
   ].join("\n");
 }

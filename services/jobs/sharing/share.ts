@@ -12,6 +12,7 @@ import { visible } from "../../../lib/text/escape.ts";
 import type { MeshStatus } from "../../mesh/mod.ts";
 import { announceLosses } from "../announce_losses.ts";
 import { freeVolumeName } from "../folders/default_place.ts";
+import { formerSyncOf } from "../folders/removed_folders.ts";
 import { newVolumeNameOf } from "../folders/volume_name.ts";
 import { findMember } from "../../../lib/text/mesh_names.ts";
 import { checkFolder } from "../folders/folder_space.ts";
@@ -47,7 +48,11 @@ export async function shareSynced(
   const folders = await foldersOf(tree);
   const synced = folders.find((one) => one.folder === folder);
   const volumes = await volumesOf(tree);
-  const own = volumes.find(({ at }) => synced && at.includes(synced.path));
+  const former = synced ? undefined : await formerSyncOf(tree, folder, options.as && `/vol/${options.as}`);
+  // A folder that was removed from a volume of its own goes on with that.
+  const before = synced ??
+    (former?.entry.path.match(/^\/vol\/[^/]+$/) && !former.entry.backup ? former.entry : undefined);
+  const own = volumes.find(({ at }) => before && at.includes(before.path));
   if (synced && !own) {
     const steps = ui.hasForms
       ? 'use "Remove a folder" and then this form again'
@@ -61,7 +66,7 @@ export async function shareSynced(
   const usual = newVolumeNameOf(folder);
   const isOfNamesake = folders.some((one) => one.path === `/vol/${usual}`);
   const name = own?.name ?? options.as ?? (isOfNamesake ? await freeVolumeName(tree, usual) : usual);
-  const path = synced?.path ?? `/vol/${name}`;
+  const path = before?.path ?? `/vol/${name}`;
   // An attempt that failed has left its volume empty.
   const left = volumes.find((one) => one.name === name);
   if (!own) {
@@ -80,7 +85,7 @@ export async function shareSynced(
     await checkName(tree, name, folder, "--sync", ui.hasForms);
   }
   if (own) await confirmNewGuests(ui, tree, name, options);
-  const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
+  const direction = options.sendOnly ? "send-only" : before?.direction ?? "both";
   const thin = await checkFolder(ui, tree, { folder, path, direction, thin: options.thin }, { volume: name });
   if (!left) await createVolumeFor(tree, name, folder);
   let isAdded = false;

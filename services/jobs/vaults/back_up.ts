@@ -65,7 +65,7 @@ export async function backUp(
   const { compress, takeOver, json } = options;
   const vault = { ...vaultArgument(backup.name), settings: backup.settings };
   const where = { vault, paperKey: backup.given };
-  const known = await knownOf(tree);
+  const known = await knownOf(tree, backup.what);
   const folder = takeOver ? unsyncedFolder(backup.what, known) : undefined;
   const earlier = folder === undefined
     ? undefined

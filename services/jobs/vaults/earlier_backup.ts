@@ -4,7 +4,7 @@ import { visible } from "../../../lib/text/escape.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { Exit } from "../../../os/mod.ts";
 import type { FoundBackup, FoundBackups } from "../../vaults/mod.ts";
-import { backupNameOf } from "../folders/default_place.ts";
+import { backupNameOf, earlierBackupNameOf } from "../folders/volume_name.ts";
 
 const SHOWN_MAX = 10;
 const CHANGE_BY_HAND =
@@ -91,8 +91,10 @@ export function backupText({ id, name, machine, time }: FoundBackup): string {
 
 /** A volume gets a number behind the folder's name if the node has that name already. */
 function namesakes(backups: readonly FoundBackup[], folder: string): FoundBackup[] {
-  const wanted = backupNameOf(folder);
-  return backups.filter(({ name }) => name === wanted || name.replace(/-([2-9]|[1-9]\d)$/, "") === wanted);
+  const named = (wanted: string): FoundBackup[] =>
+    backups.filter(({ name }) => name === wanted || name.replace(/-([2-9]|[1-9]\d)$/, "") === wanted);
+  const found = named(backupNameOf(folder));
+  return found.length > 0 ? found : named(earlierBackupNameOf(folder));
 }
 
 function listOf(backups: readonly FoundBackup[]): string {

@@ -16,7 +16,8 @@ import { type Survey, surveyFolder } from "../../folders/survey_folder.ts";
 import { localHomeOf } from "../../space/copy_space.ts";
 import { vaultsOf } from "./client.ts";
 import { foldersOf } from "../folders/folder_files.ts";
-import { backupNameOf } from "../folders/default_place.ts";
+import { formerSyncOf, type RemovedFolder } from "../folders/removed_folders.ts";
+import { backupNameOf } from "../folders/volume_name.ts";
 import { readMounts, realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
@@ -51,6 +52,8 @@ export interface Known {
     readonly vault: string;
     readonly lostFolders?: readonly FolderEntry[];
   }[];
+  /** How the folder that the command names was synced, before it was removed. */
+  readonly former?: RemovedFolder;
 }
 
 export interface Source {
@@ -273,7 +276,12 @@ function returningSource(
   options: SourceOptions,
   known: Known,
 ): Source | undefined {
-  const found = lostFolderOf(folder, vault, known);
+  const { former } = known;
+  // A takeover asks for another backup than the one that the folder has had here.
+  const removed = former?.entry.backup && !options.takeOver
+    ? { volume: former.volume, lost: { ...former.entry, folder, thin: undefined } }
+    : undefined;
+  const found = lostFolderOf(folder, vault, known) ?? removed;
   if (found === undefined) return undefined;
   const { volume, lost } = found;
   checkVaultIsOutside(folder, vault);
@@ -422,7 +430,8 @@ function failure(text: string): Exit {
   return new Exit("failed", visible(text));
 }
 
-export async function knownOf(tree: Tree): Promise<Known> {
+/** `what` is the first argument of the command. */
+export async function knownOf(tree: Tree, what?: string): Promise<Known> {
   // Its refusal says best why somebody may not use vaults.
   const { vaults } = await vaultsOf(tree);
   return {
@@ -430,5 +439,8 @@ export async function knownOf(tree: Tree): Promise<Known> {
     folders: await foldersOf(tree),
     volumes: await volumesOf(tree),
     vaults,
+    former: what !== undefined && namesDirectory(what)
+      ? await formerSyncOf(tree, realFolder(what))
+      : undefined,
   };
 }

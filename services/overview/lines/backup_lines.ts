@@ -51,7 +51,7 @@ export function backupLines(facts: Facts, items: readonly Item[], verdicts: Verd
 
 function volumeLine(volume: VolumeHealth, facts: Facts): Line {
   const { folders = [] } = facts;
-  const { name, at, otherCopies, cache, outerBackups } = volume;
+  const { name, at, otherCopies, cache, outerBackups, leftBy } = volume;
   const finding = shownFindings(facts).find(({ id }) => id === `only-copy:${name}`);
   const inside = folders.filter(({ path }) => at.some((place) => `${path}/`.startsWith(`${place}/`)));
   const state = cache?.vault
@@ -72,7 +72,9 @@ function volumeLine(volume: VolumeHealth, facts: Facts): Line {
   return {
     kind: "backup",
     name,
-    text: state + holds + rest,
+    text: state + holds + rest +
+      (leftBy ? `; it is left from ${leftBy.folder}, which is no longer synced` : ""),
+    ...leftBy && { leftBy: leftBy.folder },
     ...finding && { finding: finding.id },
     level: finding ? "attention" : "ok",
     // A share would publish the volume, and take a further step on another node.

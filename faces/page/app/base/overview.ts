@@ -11,6 +11,7 @@ export interface Line {
   readonly isWarning?: boolean;
   readonly isOnSameDisk?: boolean;
   readonly hasKeptTexts?: boolean;
+  readonly leftBy?: string;
   readonly data?: string;
   readonly awaySince?: string;
   readonly progress?: { readonly bytes: number; readonly bytesAll?: number };

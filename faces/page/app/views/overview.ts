@@ -112,6 +112,7 @@ function row(line: Line, refresh: () => Promise<void>): Child {
     ),
     folder && div("row", folderActions(line, folder, refresh)),
     needsVault && formButton("backup", name),
+    line.leftBy !== undefined && formButton("delete-volume", name),
     folder && level === "attention" && formButton("remove-folder", name),
     kind === "vault" && formButton("check-backup", name),
     line.hasKeptTexts && dismissButton(line, refresh),

@@ -11,14 +11,14 @@ import {
 } from "../../../../os/mod.ts";
 import { attempt, Disk } from "../disk/disk.ts";
 import { split } from "../entry.ts";
-import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retiredFile } from "../index_files.ts";
+import { indexFilesIn, isRetired, openingsFile, removeIndexFile } from "../index_files.ts";
 import type { TreeCalls, TreeRoot } from "../tree/tree_side.ts";
 import type { FolderSpec } from "../types.ts";
 import { beginFirstSync } from "./incoming_rules.ts";
 import { beginOldFileSearch } from "./old_files.ts";
 import { keepPrivate } from "./keep_private.ts";
 import { BaseIndex } from "../bases/base_index.ts";
-import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
+import { fitToCopy, noteSigns, recognise, type Verdict } from "./recognise.ts";
 import { removeSendNotes } from "../bases/send_notes.ts";
 import { followRenumbering, idDifference } from "../bases/renumber.ts";
 import { isRolledBack } from "../bases/rollback.ts";
@@ -93,8 +93,9 @@ export class Sides {
     const isMade = isFirstMeeting && !exists(root);
     const disk = stack.use(this.#openDisk(isNew));
     if (isFirstMeeting) await keepPrivate({ root, isMade, tree, direction });
-    const earlier = isNew && !isSingle ? inheritIndex(index, disk, treeRoot) : undefined;
-    if (earlier) checkPosition(index, treeRoot, earlier);
+    const mayGoOn = isNew && !isSingle && !await this.#startsAfresh();
+    const earlier = mayGoOn ? inheritIndex(index, disk, treeRoot) : undefined;
+    if (earlier) checkPosition(index, treeRoot, earlier.file);
     const watch = this.#options.watch(disk);
     let needsScan = watch !== this.#watch;
     if (isNew || needsScan || watch === undefined) {
@@ -126,7 +127,8 @@ export class Sides {
     index.commit();
     // A folder without an index counts as new, and would be made on the bare mount point if its disk were missing.
     if (isNew) index.syncToDisk();
-    if (earlier && isRetired(earlier)) removeIndexFile(earlier);
+    // The original of a copy may still return, as on a disk that is unplugged now.
+    if (earlier?.verdict === "same" && isRetired(earlier.file)) removeIndexFile(earlier.file);
     this.#watch = watch;
     this.#isStart = false;
     this.acceptsOther = false;
@@ -173,6 +175,14 @@ export class Sides {
     if (!backup) return false;
     const { isOneWay = false, isTakenOver = false } = await tree.coverage();
     return isOneWay && (isNew && isTakenOver || await hasFiles(root));
+  }
+
+  /** A backup folder records its deletions without a question. So an empty one is filled, and a takeover is compared, whatever it had. */
+  async #startsAfresh(): Promise<boolean> {
+    const { backup, tree, root } = this.#options;
+    if (!backup) return false;
+    const { isOneWay = false, isTakenOver = false } = await tree.coverage();
+    return isOneWay && (isTakenOver || !await hasFiles(root));
   }
 
   /** A backup that no other machine may change must get all files of its folder. */
@@ -242,31 +252,35 @@ function checkPosition(index: BaseIndex, { opening }: TreeRoot, indexFile: strin
   if (noted) removeQuietly(file);
 }
 
-/** Fills a new index from the one that the directory had before it was moved, and returns that one's file. */
-function inheritIndex(index: BaseIndex, disk: Disk, tree: TreeRoot): string | undefined {
-  // At the same place it would pass on the deletions of the time in which the user did not want it synced.
-  removeIndexFile(retiredFile(index.file));
-  const fits = (earlier: BaseIndex) => {
-    if (idDifference(earlier, tree) === undefined) return false;
+/** Fills a new index from the one that the directory had before it was removed or moved, or else from that of its original. */
+function inheritIndex(
+  index: BaseIndex,
+  disk: Disk,
+  tree: TreeRoot,
+): { file: string; verdict: Verdict } | undefined {
+  const verdictOf = (earlier: BaseIndex): Verdict => {
+    if (idDifference(earlier, tree) === undefined) return "other";
     const root = earlier.meta("root");
     using before = root === undefined || root === disk.root ? undefined : attempt(() => new Disk(root));
     const isLinkHere = root === disk.root && !isRetired(earlier.file);
     const isStillThere = before !== undefined &&
       Deno.realPathSync(before.root) !== Deno.realPathSync(disk.root) &&
       recognise(before, earlier) === "same";
-    if (isLinkHere || isStillThere) return false;
+    if (isLinkHere || isStillThere) return "other";
     const verdict = recognise(disk, earlier);
     // A folder that is only missing may be on another stick.
-    return verdict === "same" || verdict === "copy" && root !== undefined && isRetired(earlier.file);
+    return verdict === "same" || root !== undefined && isRetired(earlier.file) ? verdict : "other";
   };
-  const file = indexFilesIn(split(index.file)[0]).find((file) => {
+  const all = indexFilesIn(split(index.file)[0]).filter((file) => file !== index.file).flatMap((file) => {
     try {
-      return file !== index.file && BaseIndex.read(file, fits);
+      return [{ file, verdict: BaseIndex.read(file, verdictOf) }];
     } catch {
       // Another folder's damaged index is no reason for this one to fail.
-      return false;
+      return [];
     }
   });
-  if (file !== undefined) BaseIndex.read(file, (earlier) => index.copyFrom(earlier));
-  return file;
+  const found = all.find(({ verdict }) => verdict === "same") ??
+    all.find(({ verdict }) => verdict === "copy");
+  if (found) BaseIndex.read(found.file, (earlier) => index.copyFrom(earlier));
+  return found;
 }
