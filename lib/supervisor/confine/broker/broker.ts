@@ -12,6 +12,8 @@ export interface Mandate {
   readonly listen: readonly string[];
   /** Any address, also by UDP. */
   readonly network: boolean;
+  /** For each of `connect`, the addresses that earlier Workers have found. The server may have cached them. */
+  readonly known?: readonly (readonly string[])[];
 }
 
 /**
@@ -19,17 +21,18 @@ export interface Mandate {
  * calls, so a slow disk or host stalls only this server. If the Worker fails, the server's calls fail with ENOSYS from then on.
  */
 export async function runBroker(name: string, mandate: Mandate): Promise<void> {
+  let known: Mandate["known"];
   try {
     while (await readable(mandate.listener) & POLLIN) {
       const worker = startWorker(import.meta.resolve("./worker.ts"), `broker of ${name}`);
-      const idle = Promise.withResolvers();
+      const idle = Promise.withResolvers<MessageEvent<Mandate["known"]>>();
       worker.onmessage = idle.resolve;
       worker.onerror = (event) => {
         event.preventDefault();
         idle.reject(new Error(event.message));
       };
-      worker.postMessage(mandate);
-      await idle.promise.finally(() => worker.terminate());
+      worker.postMessage({ ...mandate, known });
+      known = (await idle.promise.finally(() => worker.terminate())).data;
     }
   } finally {
     c.close(mandate.listener);

@@ -6,8 +6,7 @@ import { readable } from "../../../io/readable.ts";
 import { writeAll } from "../../../io/write_all.ts";
 
 export interface DnsChannel {
-  /** The size of the longest reply that it carries. */
-  readonly bytesMax: number;
+  readonly isStream: boolean;
   /** The next message; undefined at the end. */
   read(): Promise<Buffer | undefined>;
   write(message: Uint8Array): Promise<void>;
@@ -22,7 +21,6 @@ export interface DnsStream {
 
 /** A server that asks nothing for this long loses its connection. */
 const IDLE_MS = 30_000;
-const DATAGRAM_BYTES_MAX = 512;
 /** A query with the options of EDNS is still far shorter. */
 const QUERY_BYTES_MAX = 4096;
 const MSG_DONTWAIT = 0x40;
@@ -35,7 +33,7 @@ export function byStream(stream: DnsStream): DnsChannel {
     return length && await readExactly(stream, length.readUInt16BE());
   }
   return {
-    bytesMax: 0xffff,
+    isStream: true,
     read: () => within(IDLE_MS, read()),
     write: (message) =>
       writeAll(stream, Buffer.concat([Uint8Array.of(message.length >> 8, message.length), message])),
@@ -46,7 +44,7 @@ export function byStream(stream: DnsStream): DnsChannel {
 /** Over a socket of the type SOCK_SEQPACKET, which it owns. As with UDP, a reply is dropped if there is no room for it. */
 export function byDatagrams(fd: number): DnsChannel {
   return {
-    bytesMax: DATAGRAM_BYTES_MAX,
+    isStream: false,
     async read() {
       await readable(fd);
       const bytes = Buffer.alloc(QUERY_BYTES_MAX);

@@ -1,81 +1,79 @@
 /**
- * Answers a server's DNS queries in place of a name server. The node finds addresses with its own resolver, which also reads the
- * present resolv.conf, and so the server finds the same hosts as other programs.
+ * Answers a server's DNS queries in place of a name server. The node passes them on to the present name servers. It uses its own
+ * resolver for the hosts that this machine finds in other ways, and so the server finds the same hosts as other programs.
  */
-import { lookup } from "node:dns/promises";
-import { within } from "../../../async/pause.ts";
-import { byStream, type DnsChannel, type DnsStream } from "./dns_channels.ts";
+import type { Buffer } from "node:buffer";
+import { Serial } from "../../../async/serial.ts";
+import { Slots } from "../../../async/slots.ts";
+import type { DnsChannel } from "./dns_channels.ts";
 import type * as Messages from "./dns_messages.ts";
 
 /** Its package is slow to load, and most servers look up no name. */
 const loadMessages = (): Promise<typeof Messages> => import(import.meta.resolve("./dns_messages.ts"));
 
 export interface Resolver {
-  /** The addresses of a host, as text. Throws ENOTFOUND if it has none. */
+  /** Whether this machine looks elsewhere for the host before it asks a name server for that very name. */
+  isLocal(name: string): boolean;
+  /** The addresses of a host, as this machine's resolver finds them. Throws ENOTFOUND if it has none. */
   addresses(name: string): Promise<string[]>;
-  /** Connects to a name server, for other records. */
-  connect(): Promise<DnsStream>;
+  /** A name server's reply. `needsWhole`: the client cannot ask again for a truncated one. */
+  forward(query: Buffer, needsWhole: boolean): Promise<Buffer | "silent" | "unreachable">;
+  /** Called with the addresses in a name server's reply, before the server gets them. */
+  found(name: string, addresses: string[]): void;
 }
 
-/** The default `timeout` of resolv.conf(5). */
-const FORWARD_MS = 5000;
+/** The open questions of one server, which has a Worker of its own. Each takes a descriptor. Further ones wait in their sockets. */
+const questions = new Slots(512);
 
-/** Serves one socket of a server until that ends. */
+/** Serves one socket of a server until that ends. Each reply is sent when it is ready, whatever the order: RFC 7766, 6.2.1.1. */
 export async function serveNames(channel: DnsChannel, resolver: Resolver): Promise<void> {
   const messages = await loadMessages();
-  const { questionOf, RCODE, replyTo, truncatedReplyTo } = messages;
-  // glibc asks for both kinds of address at once, and one lookup finds both.
-  let last: { readonly name: string; readonly addresses: Promise<string[]> } | undefined;
+  const writes = new Serial();
+  const open = new Set<Promise<void>>();
   try {
     for (let query; (query = await channel.read()) !== undefined;) {
-      const question = questionOf(query);
+      const question = messages.questionOf(query);
       if (question === undefined) return;
-      const { hostName } = question;
-      const send = (reply: Uint8Array) =>
-        channel.write(reply.length > channel.bytesMax ? truncatedReplyTo(question) : reply);
-      if (hostName === undefined) {
-        await send(await forward(query, resolver) ?? replyTo(question, RCODE.SERVFAIL));
-        continue;
-      }
-      const addresses = last?.name === hostName ? last.addresses : resolver.addresses(hostName);
-      last = last?.name === hostName ? undefined : { name: hostName, addresses };
-      await send(await addressReply(messages, question, addresses));
+      const bytesMax = channel.isStream ? Infinity : question.datagramBytesMax;
+      const giveBack = await questions.take();
+      const sending = answer(messages, question, resolver, channel.isStream)
+        .then((reply) => reply.length > bytesMax ? messages.truncatedReplyTo(question) : reply)
+        .then((reply) => writes.run(() => channel.write(reply)))
+        .catch(() => {/* The server has closed the connection before its answer. */})
+        .finally(() => {
+          open.delete(sending);
+          giveBack();
+        });
+      open.add(sending);
     }
   } catch {
-    // The server has sent a damaged query, or closed the connection before its answer.
+    // The server has sent a damaged query, or broken the connection.
   } finally {
+    await Promise.all(open);
     channel.close();
   }
 }
 
-/** Finds a host as any other program on this machine does. */
-export async function addressesOf(name: string): Promise<string[]> {
-  // By default, Deno reverses the resolver's order.
-  return (await lookup(name, { all: true, order: "verbatim" })).map(({ address }) => address);
-}
-
-async function addressReply(
-  { RCODE, replyTo }: typeof Messages,
+async function answer(
+  { addressesIn, codeOf, RCODE, replyTo }: typeof Messages,
   question: Messages.DnsQuestion,
-  addresses: Promise<string[]>,
-): Promise<Uint8Array> {
+  resolver: Resolver,
+  needsWhole: boolean,
+): Promise<Buffer> {
+  const { query, hostName } = question;
+  const isLocal = hostName !== undefined && resolver.isLocal(hostName);
+  const forwarded = isLocal ? "unreachable" : await resolver.forward(query, needsWhole);
+  const reply = typeof forwarded === "string" ? undefined : forwarded;
+  if (hostName === undefined || forwarded === "silent") return reply ?? replyTo(question, RCODE.SERVFAIL);
+  if (reply && codeOf(reply) !== RCODE.NXDOMAIN) {
+    resolver.found(hostName, addressesIn(reply));
+    return reply;
+  }
+  // The host may still be in a search domain, or in another source of nsswitch.conf(5).
   try {
-    return replyTo(question, RCODE.NOERROR, await addresses);
+    return replyTo(question, RCODE.NOERROR, await resolver.addresses(hostName));
   } catch (thrown) {
     const isAbsent = ["ENOTFOUND", "ENODATA"].includes((thrown as { code?: string }).code ?? "");
-    return replyTo(question, isAbsent ? RCODE.NXDOMAIN : RCODE.SERVFAIL);
+    return reply ?? replyTo(question, isAbsent ? RCODE.NXDOMAIN : RCODE.SERVFAIL);
   }
-}
-
-/** The name server's reply, or undefined if it gives none in time. */
-async function forward(query: Uint8Array, resolver: Resolver): Promise<Uint8Array | undefined> {
-  const connecting = resolver.connect();
-  const asking = connecting.then(byStream).then(async (upstream) => {
-    await upstream.write(query);
-    return await upstream.read();
-  });
-  // Each failure means the same to the server, which then asks the next name server.
-  const reply = await within(FORWARD_MS, asking.catch(() => undefined));
-  connecting.then((upstream) => upstream.close(), () => {});
-  return reply;
 }

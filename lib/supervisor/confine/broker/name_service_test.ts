@@ -22,10 +22,13 @@ function query(name: string, type: number): Buffer {
 async function ask(
   message: Buffer,
   resolver: Partial<Resolver>,
-  bytesMax = 512,
+  isStream = false,
 ): Promise<Buffer | undefined> {
   const [ours, theirs] = duplexPair();
-  const served = serveNames({ ...byStream(theirs), bytesMax }, resolver as Resolver);
+  const served = serveNames(
+    { ...byStream(theirs), isStream },
+    { isLocal: () => true, ...resolver } as Resolver,
+  );
   await ours.write(Buffer.from([0, message.length, ...message]));
   const reply = Buffer.alloc(1000);
   const count = await ours.read(reply);
@@ -40,17 +43,17 @@ Deno.test("serveNames: a reply has the addresses of the kind that was asked for"
   const question = query("far.test", TYPE.A);
   assert.equal(
     (await ask(question, { addresses }))!.toString("hex"),
-    `abcd81800001000100000000${question.toString("hex", 12).repeat(2)}000000000004c0000207`,
+    `abcd81800001000100000000${question.toString("hex", 12)}c00c00010001000000000004c0000207`,
   );
   const six = (await ask(query("far.test", TYPE.AAAA), { addresses }))!.toString("hex");
   assert.match(six, /^abcd818000010001.*001c000100000000001020010db8000000000000000000000007$/);
 });
 
 Deno.test("serveNames: a reply that is too long tells the resolver to ask by TCP", async () => {
-  const addresses = () => Promise.resolve(Array.from({ length: 30 }, (_, i) => `192.0.2.${i}`));
+  const addresses = () => Promise.resolve(Array.from({ length: 31 }, (_, i) => `192.0.2.${i}`));
   const question = query("far.test", TYPE.A);
   assert.match((await ask(question, { addresses }))!.toString("hex"), /^abcd838000010000/);
-  assert.match((await ask(question, { addresses }, 1000))!.toString("hex"), /^abcd81800001001e/);
+  assert.match((await ask(question, { addresses }, true))!.toString("hex"), /^abcd81800001001f/);
 });
 
 Deno.test("serveNames: a missing host differs from a name server that fails", async () => {
@@ -61,13 +64,9 @@ Deno.test("serveNames: a missing host differs from a name server that fails", as
 
 Deno.test("serveNames: other records come from the name server, and its failure is a reply too", async () => {
   const question = query("_db._tcp.far.test", TYPE.SRV);
-  const [near, far] = duplexPair();
-  const replied = ask(question, { connect: () => Promise.resolve(near) });
-  const forwarded = Buffer.alloc(1000);
-  assert.deepEqual(forwarded.subarray(2, (await far.read(forwarded))!), question);
-  await far.write(Buffer.from([0, 3, 1, 2, 3]));
-  assert.deepEqual([...(await replied)!], [1, 2, 3]);
-  assert.equal((await ask(question, { connect: () => Promise.reject(new Error("Refused")) }))![3] & 0xf, 2);
+  const forward = (asked: Buffer) => Promise.resolve(Buffer.concat([asked, Uint8Array.of(1)]));
+  assert.deepEqual([...(await ask(question, { forward }))!], [...question, 1]);
+  assert.equal((await ask(question, { forward: () => Promise.resolve("unreachable") }))![3] & 0xf, 2);
 });
 
 Deno.test("serveNames: a damaged query ends the connection", async () => {

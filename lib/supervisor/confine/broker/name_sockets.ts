@@ -18,7 +18,9 @@ import { ignoreErrnoSync, NineError } from "../../../../os/mod.ts";
 import { DescriptorStream } from "../../../io/descriptor_stream.ts";
 import { checked } from "../descriptors.ts";
 import { byDatagrams, byStream, type DnsChannel } from "./dns_channels.ts";
-import { serveNames } from "./name_service.ts";
+import { forwardQuery, type NameServer } from "./forward_query.ts";
+import { isLocalName } from "./machine_hosts.ts";
+import { type Resolver, serveNames } from "./name_service.ts";
 import type { Answer, Notification } from "./notification.ts";
 import {
   addressOf,
@@ -33,6 +35,8 @@ import {
 
 /** The sockets for lookups that a server may have open. Go takes two for each. */
 const OPEN_MAX = 512;
+/** Beyond this many, a query goes first to the name server that its socket has last sent to. */
+const UNREAD_MAX = 64;
 /** A resolver binds to port 0 or to a random one from here on. A lower one is meant for listening. */
 const EPHEMERAL_PORT_MIN = 32768;
 const SHUT_RD = 0;
@@ -48,6 +52,8 @@ interface NameSocket {
   local: Sockaddr;
   /** Where it is connected to, or has last sent to. */
   peer: Sockaddr | undefined;
+  /** Where sendto(2) has sent the queries that the node has yet to read. */
+  readonly unreadPeers: Sockaddr[];
 }
 
 export class NameSockets {
@@ -55,7 +61,7 @@ export class NameSockets {
   readonly #known = new Map<string, NameSocket>();
   #openCount = 0;
 
-  constructor(readonly addressesOf: (name: string) => Promise<string[]>) {}
+  constructor(readonly hosts: Pick<Resolver, "addresses" | "found">) {}
 
   get areOpen(): boolean {
     return this.#openCount > 0;
@@ -74,8 +80,10 @@ export class NameSockets {
     if (call === "getsockname") return tell(asked, socket.local);
     if (call === "getpeername") return tell(asked, socket.peer);
     if (!socket.isDatagram) return "continue";
-    if (call === "sendto") socket.peer = nameServerAt(addressOf(asked, 4));
-    else if (call === "recvfrom") putSender(asked, socket, asked.long(4), asked.long(5));
+    if (call === "sendto") {
+      socket.peer = nameServerAt(addressOf(asked, 4));
+      if (socket.unreadPeers.length < UNREAD_MAX) socket.unreadPeers.push(socket.peer);
+    } else if (call === "recvfrom") putSender(asked, socket, asked.long(4), asked.long(5));
     else putSender(asked, socket, asked.bytes(1, 8).readBigInt64LE(), asked.long(1) + MSG_NAMELEN);
     return "continue";
   }
@@ -86,7 +94,7 @@ export class NameSockets {
     const local = routeTo(address[0], address) ?? wildcard(address[0]);
     this.#serve(
       theirs,
-      { isDatagram: false, ours, local, peer: address },
+      { isDatagram: false, ours, local, peer: address, unreadPeers: [] },
       byStream(new DescriptorStream(ours)),
     );
     asked.replaceDescriptor(asked.int(0), theirs, flags);
@@ -99,7 +107,11 @@ export class NameSockets {
     // An abstract name of the length of an IP address: see `putSender`.
     const name = Buffer.concat([Uint8Array.of(AF_UNIX, 0, 0), randomBytes(local.length - 3)]);
     c.bind(ours, name, name.length);
-    this.#serve(theirs, { isDatagram: true, ours, local, peer: undefined }, byDatagrams(ours));
+    this.#serve(
+      theirs,
+      { isDatagram: true, ours, local, peer: undefined, unreadPeers: [] },
+      byDatagrams(ours),
+    );
     asked.answerWithDescriptor(theirs, flags);
     return "answered";
   }
@@ -115,19 +127,26 @@ export class NameSockets {
     const link = Deno.readLinkSync(`/proc/self/fd/${theirs}`);
     this.#known.set(link, socket);
     this.#openCount++;
-    const hostname = () => {
-      const listed = nameServers();
-      return listed.find((ip) => socket.peer && isAt(socket.peer, ip, DNS_PORT)) ?? listed[0];
+    // musl sends each query to all name servers at once, through one socket.
+    const addressees = new WeakMap<Buffer, Sockaddr | undefined>();
+    const read = async () => {
+      const query = await channel.read();
+      if (query) addressees.set(query, socket.unreadPeers.shift() ?? socket.peer);
+      return query;
     };
     const close = () => {
       socket.ours = undefined;
       this.#openCount--;
       channel.close();
     };
-    void serveNames({ ...channel, close }, {
-      addresses: this.addressesOf,
-      connect: () => Deno.connect({ hostname: hostname(), port: DNS_PORT }),
-    });
+    void serveNames(
+      { ...channel, read, close },
+      {
+        ...this.hosts,
+        isLocal: isLocalName,
+        forward: (query, needsWhole) => forwardQuery(query, serversFrom(addressees.get(query)), needsWhole),
+      },
+    );
     for (const [key, { ours }] of this.#known) {
       if (this.#known.size <= 2 * OPEN_MAX) break;
       if (ours === undefined) this.#known.delete(key);
@@ -161,6 +180,13 @@ function bind(asked: Notification): Answer {
   const port = portOf(addressOf(asked, 1));
   if (port !== 0 && port < EPHEMERAL_PORT_MIN) throw new NineError("EACCES", ONLY_NAMES);
   return "done";
+}
+
+/** The present name servers, beginning with the one that was asked. The server may know an outdated resolv.conf. */
+function serversFrom(asked: Sockaddr | undefined): NameServer[] {
+  const listed = nameServers();
+  const first = listed.filter((ip) => asked && isAt(asked, ip, DNS_PORT));
+  return [...new Set([...first, ...listed])].map((hostname) => ({ hostname, port: DNS_PORT }));
 }
 
 function nameServerAt(address: Sockaddr): Sockaddr {

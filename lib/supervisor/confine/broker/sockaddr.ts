@@ -1,11 +1,13 @@
 /** IP addresses as the calls of a server name them. */
-import { AF_INET, AF_INET6, endpointOf, isAtEndpoint } from "../../../../os/libc/mod.ts";
+import { AF_INET, AF_INET6, c, endpointOf, isAtEndpoint } from "../../../../os/libc/mod.ts";
 import { exists, NineError } from "../../../../os/mod.ts";
-import type { Notification } from "./notification.ts";
+import { cText, type Notification } from "./notification.ts";
 
 export type Sockaddr = Uint8Array<ArrayBuffer>;
 
 export const DNS_PORT = 53;
+/** The offset of sin6_scope_id. */
+export const SCOPE_ID = 24;
 /** glibc asks here if resolv.conf names no server, or was replaced by a file that the server may not read. */
 const DEFAULT_NAME_SERVER = "127.0.0.1";
 
@@ -18,6 +20,22 @@ export function addressOf(asked: Notification, argument: number): Sockaddr {
   }
   const address = asked.bytes(argument, length);
   address.writeUInt16LE(family);
+  return address;
+}
+
+/** From an address as resolv.conf(5) has it, such as fe80::1%wlan0. */
+export function sockaddrOf(hostname: string, port: number): Sockaddr {
+  const endpoint = endpointOf({ transport: "tcp", hostname, port });
+  if (!endpoint) throw new NineError("EINVAL", `${JSON.stringify(hostname)} is no IP address`);
+  const family = hostname.includes(":") ? AF_INET6 : AF_INET;
+  const address = new Uint8Array(sockaddrBytes(family)!);
+  address.set([family, 0, ...endpoint.slice(16)]);
+  if (family === AF_INET) address.set(endpoint.slice(12, 16), 4);
+  else address.set(endpoint.slice(0, 16), 8);
+  const [, scope] = hostname.split("%");
+  if (scope) {
+    new DataView(address.buffer).setUint32(SCOPE_ID, Number(scope) || c.if_nametoindex(cText(scope)), true);
+  }
   return address;
 }
 

@@ -14,10 +14,19 @@ import { NineError } from "../../../../os/mod.ts";
 import { looksNamesUp, parseAddress } from "../address.ts";
 import { checked } from "../descriptors.ts";
 import type { Mandate } from "./broker.ts";
-import { addressesOf } from "./name_service.ts";
+import { addressesOf } from "./machine_hosts.ts";
 import { NameSockets } from "./name_sockets.ts";
 import { type Answer, cText, type Notification } from "./notification.ts";
-import { addressOf, DNS_PORT, isAt, isNameServer, nameServers, portOf, type Sockaddr } from "./sockaddr.ts";
+import {
+  addressOf,
+  DNS_PORT,
+  isAt,
+  isNameServer,
+  nameServers,
+  portOf,
+  SCOPE_ID,
+  type Sockaddr,
+} from "./sockaddr.ts";
 
 const EINPROGRESS = 115;
 const SO_REUSEADDR = [1, 2] as const;
@@ -31,18 +40,25 @@ const ADDRESSES_MAX = 256;
  * would need pidfd_getfd, which containers forbid.
  */
 export class Sockets {
-  readonly #connect: { readonly host: string; readonly port: number; known: string[] }[];
+  readonly #connect: { readonly host: string; readonly port: number; known: readonly string[] }[];
   readonly #listen: { readonly host: string; readonly port: number }[];
   readonly #hasNetwork: boolean;
   readonly #names: NameSockets | undefined;
 
-  constructor({ connect, listen, network }: Mandate) {
+  constructor({ connect, listen, network, known }: Mandate) {
     this.#hasNetwork = network;
-    this.#connect = connect.map((text) => ({ ...parseAddress(text)!, known: [] }));
+    this.#connect = connect.map((text, i) => ({ ...parseAddress(text)!, known: known?.[i] ?? [] }));
     this.#listen = listen.map((text) => parseAddress(text)!);
     this.#names = looksNamesUp({ connect, network })
-      ? new NameSockets((name) => this.#addressesOf(name))
+      ? new NameSockets({
+        addresses: (name) => this.#addressesOf(name),
+        found: (name, all) => this.#note(name, all),
+      })
       : undefined;
+  }
+
+  get known(): Mandate["known"] {
+    return this.#connect.map(({ known }) => known);
   }
 
   /** Whether the server has connections on which the node answers for a name server. */
@@ -98,11 +114,15 @@ export class Sockets {
   /** Looks a host up, and notes the addresses of a granted one. */
   async #addressesOf(name: string): Promise<string[]> {
     const found = await addressesOf(name);
-    for (const grant of this.#connect.filter(({ host }) => host === name)) {
+    this.#note(name, found);
+    return found;
+  }
+
+  #note(name: string, found: readonly string[]): void {
+    for (const grant of this.#connect.filter(({ host }) => host.toLowerCase() === name.toLowerCase())) {
       // Earlier answers are kept: a name's addresses may rotate between the server's question and its connection.
       grant.known = [...new Set([...found, ...grant.known])].slice(0, ADDRESSES_MAX);
     }
-    return found;
   }
 
   async #isGranted(address: Sockaddr): Promise<boolean> {
@@ -160,7 +180,6 @@ function isOfNode(address: Sockaddr): boolean {
  * glibc leaves it at 0.
  */
 function addScopeOfNameServer(address: Sockaddr): void {
-  const SCOPE_ID = 24;
   const fields = new DataView(address.buffer, address.byteOffset);
   if (address[0] !== AF_INET6 || portOf(address) !== DNS_PORT || fields.getUint32(SCOPE_ID, true) !== 0) {
     return;

@@ -1,4 +1,4 @@
-/** The Worker of `runBroker`. It answers calls until none has come for a while. */
+/** The Worker of `runBroker`. It answers calls until none has come for a while, and then posts the addresses that it knows. */
 import { c, POLLIN } from "../../../../os/libc/mod.ts";
 import { errnoOf } from "../../../../os/mod.ts";
 import { FOR_NAMES } from "../seccomp.ts";
@@ -36,5 +36,5 @@ scope.onmessage = async ({ data: mandate }: MessageEvent<Mandate>) => {
       notification.refuse(errnoOf(thrown));
     }
   }
-  scope.postMessage("idle");
+  scope.postMessage(sockets.known);
 };
