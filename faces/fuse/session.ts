@@ -240,6 +240,7 @@ export class FuseSession implements Receiver {
         }
         return;
     }
+    this.#replay?.watchers.heardFrom(request.header.pid);
     const operation = this.#replay?.operationFor(request) ?? this.#operations[opcode];
     if (this.#isStopped) device.reply(unique, Errno.ENOTCONN);
     else if (this.#options.isForOneUser && isGuest(this.#fs, request) && !ON_OPEN_FILES.has(opcode)) {

@@ -5,7 +5,6 @@ import type { FileSystem } from "../file_system.ts";
 import { type Inode, lineOf } from "../inodes.ts";
 import { UNINTERRUPTED } from "../kernel/request.ts";
 import type { Replay } from "./replay.ts";
-import { watchedInodes } from "./watchers.ts";
 
 /** The kernel keeps attributes in these directories for a second, so a new watch follows a request within that time. */
 const KEPT_MS = 1100;
@@ -119,7 +118,7 @@ export class DistantWatches {
     const startedMs = performance.now();
     this.#isLooking = true;
     try {
-      const numbers = await watchedInodes(this.replay.mounted.device);
+      const numbers = await this.replay.watchers.inodes(this.#sinceMs ?? this.#lookedAtMs);
       if (!this.#isStopped) this.#renew(numbers, this.#sinceMs ?? this.#lookedAtMs);
     } catch (thrown) {
       this.replay.log(`Cannot look for inotify watchers: ${reasonOf(thrown)}`);

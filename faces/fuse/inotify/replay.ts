@@ -18,7 +18,7 @@ import { abi, Opcode } from "../kernel/abi.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import type { Order } from "./replayer.ts";
 import { ReplayerProcess } from "./replayer_process.ts";
-import { watchedInodes } from "./watchers.ts";
+import { Watchers } from "./watchers.ts";
 
 /** As inotify's own queue by default. More are dropped. */
 const QUEUED_MAX = 16_384;
@@ -70,6 +70,7 @@ type Current = Changed & Call & {
  * call again, and its requests are answered here without any change being sent to the server (docs/design/mount.md#inotify).
  */
 export class Replay {
+  readonly watchers: Watchers;
   readonly #queue = new Map<string, Changed>();
   /** The node has forgotten which directories of host folders it watches, or may have. */
   #mustWatchAgain = false;
@@ -86,7 +87,12 @@ export class Replay {
     readonly fs: FileSystem,
     readonly mounted: { readonly path: string; readonly device: string },
     readonly log: (message: string) => void,
-  ) {}
+  ) {
+    this.watchers = new Watchers(
+      mounted.device,
+      () => Array.from(fs.inodes.all(), ({ attr }) => Number(attr.qid.path)),
+    );
+  }
 
   changed({ file, dir, name, isNew = false }: Invalidation): void {
     if (file === undefined && dir === undefined) {
@@ -160,7 +166,7 @@ export class Replay {
       const mustWatchAgain = this.#mustWatchAgain;
       this.#mustWatchAgain = false;
       try {
-        if ((await watchedInodes(this.mounted.device)).size > 0) {
+        if (await this.watchers.mayExist()) {
           this.#mustWatchAgain ||= mustWatchAgain;
           await this.#replayForAWhile(changes);
           continue;
@@ -329,7 +335,7 @@ export class Replay {
 
   async #isWatchedFile(inode: Inode | undefined, successor: WatchedFile | undefined): Promise<boolean> {
     if (!inode || inode.isDirectory || inode.attr.qid.path === successor?.file) return false;
-    this.#watched ??= watchedInodes(this.mounted.device);
+    this.#watched ??= this.watchers.inodes();
     return (await this.#watched).has(Number(inode.attr.qid.path));
   }
 
