@@ -7,6 +7,7 @@ import { backOffMs } from "../../os/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { type CertifiedKey, loadSigning, newKey } from "./x509.ts";
 import { readAtMost } from "../../lib/io/read_at_most.ts";
+import { retryAfterMsOf } from "../../lib/io/retry_after.ts";
 
 export interface AcmeOrder {
   readonly directory: string;
@@ -178,14 +179,6 @@ async function request(url: string, init: RequestInit): Promise<Answer> {
   const bytes = await readAtMost(body, ANSWER_BYTES_MAX);
   if (!bytes) throw new AcmeError("EPROTO", `${url} answered more than ${ANSWER_BYTES_MAX} bytes`);
   return { status, headers, text: new TextDecoder().decode(bytes), retryAfterMs: retryAfterMsOf(headers) };
-}
-
-/** `Retry-After` has seconds or a date (RFC 9110, 10.2.3). A date counts by the authority's clock. */
-function retryAfterMsOf(headers: Headers): number | undefined {
-  const said = headers.get("retry-after") ?? "";
-  const nowMs = Date.parse(headers.get("date") ?? "") || Date.now();
-  const ms = /^\d+$/.test(said) ? Number(said) * 1000 : Date.parse(said) - nowMs;
-  return Number.isNaN(ms) ? undefined : Math.max(ms, 0);
 }
 
 function problemOf({ status, text }: Answer): Problem {

@@ -3,9 +3,10 @@ import { onAbort } from "../../lib/async/or_aborted.ts";
 import { within } from "../../lib/async/pause.ts";
 import { certificateAdvice } from "../../lib/io/certificate_advice.ts";
 import { throughProxy, trustNoAuthority, webFetch } from "../../lib/io/http_client.ts";
+import { retryAfterMsOf } from "../../lib/io/retry_after.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Message } from "./message.ts";
-import { postOf } from "./formats.ts";
+import { postOf, urlOf } from "./formats.ts";
 import { deniesSuccess, quote, startOfBody } from "./replies.ts";
 import type { Format } from "./settings.ts";
 
@@ -19,6 +20,8 @@ const CAUSES =
 
 /** These say nothing about the message. */
 const BUSY_STATUSES = [408, 429, 502, 503, 504];
+/** A proxy's mistake must not silence a node for longer. */
+const RETRY_AFTER_MS_MAX = 3_600_000;
 const MALFORMED_STATUSES = [400, 415, 422];
 
 /**
@@ -32,7 +35,7 @@ export async function request(
 ): Promise<string> {
   const timeout = AbortSignal.timeout(TIMEOUT_SEC * 1000);
   trustNoAuthority();
-  const response = await webFetch(url, {
+  const response = await webFetch(post ? urlOf(post.format, url) : url, {
     ...post && postOf(post.format, post.message),
     // Following a redirect would turn the POST into a GET, and a page for signing in would pass for success.
     redirect: "manual",
@@ -64,11 +67,20 @@ export async function request(
   const said = `${answered}${reply && `: "${reply}"`}`;
   if (ok) throw new Refusal(`${said}. It has not accepted the request: check the URL`);
   if (status < 400) throw new NineError("EIO", `${answered}: write the URL that it redirects to`);
-  if (BUSY_STATUSES.includes(status)) throw new NineError("EIO", said);
+  if (BUSY_STATUSES.includes(status)) {
+    throw new Busy(said, Math.min(retryAfterMsOf(response.headers) ?? 0, RETRY_AFTER_MS_MAX));
+  }
   const mayWantJson = post?.format === "text" && MALFORMED_STATUSES.includes(status);
   throw new Refusal(
     mayWantJson ? `${said}. If it takes no plain text, set notify.format to gotify, slack or discord` : said,
   );
+}
+
+/** The server cannot take a request now, and wants none for `retryAfterMs`. */
+export class Busy extends NineError {
+  constructor(message: string, readonly retryAfterMs: number) {
+    super("EIO", message);
+  }
 }
 
 /** A failure that the message itself may have caused. `output` is the end of a command's standard error, which only the owner's test shows. */

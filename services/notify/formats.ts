@@ -21,6 +21,14 @@ export function fits(format: Format, message: Message): boolean {
   return Buffer.byteLength(format === "slack" ? slackText(message) : message.body) <= BYTES_MAX;
 }
 
+/** Without `wait=true`, Discord reports no error for a message that it has not saved. */
+export function urlOf(format: Format, url: string): string {
+  if (format !== "discord") return url;
+  const waiting = new URL(url);
+  waiting.searchParams.set("wait", "true");
+  return waiting.href;
+}
+
 export function postOf(format: Format, message: Message): RequestInit {
   const headers = { "title": message.title, "lux9-event": message.event };
   if (format === "text") return { method: "POST", headers, body: message.body };

@@ -7,7 +7,7 @@ import { counted } from "../../lib/text/counted.ts";
 import { backOffMs, reasonOf, replaceFile } from "../../os/mod.ts";
 import type { Problems } from "../overview/mod.ts";
 import { ALERT, nextAlerts, NOTICE, type Notice, problemNotice } from "./alerts.ts";
-import { Refusal, request, runCommand } from "./deliver.ts";
+import { Busy, Refusal, request, runCommand } from "./deliver.ts";
 import { type Message, messageOf } from "./message.ts";
 import { fits, formatFor } from "./formats.ts";
 import { type Outlet, sendFirst } from "./send_first.ts";
@@ -260,6 +260,8 @@ export class Notifier {
       const text = `its ${part} fails, and is tried again: ${reasonOf(thrown)}`;
       if (this.#lastErrors.get(part) !== text && !this.#stopping.signal.aborted) this.#host.log(text);
       this.#lastErrors.set(part, text);
+      // Unlike the pause between retries, this one does not end when there is news.
+      if (thrown instanceof Busy) await pause(thrown.retryAfterMs, this.#stopping.signal);
       return false;
     }
   }
