@@ -8,7 +8,7 @@ import { Errno, errnoOf } from "../os/mod.ts";
 export const LINK_XATTR = "lux9.link";
 
 export interface LinkFacts {
-  /** Empty for a directory, which has only a `depth`. */
+  /** Empty for a directory or another file that is no link. It has only a `depth`, which counts from the file itself. */
   readonly text: string;
   /** The number of folders between the link's folder and the top of its place. Absent if the link may lead anywhere. */
   readonly depth?: number;
@@ -20,6 +20,8 @@ export interface LinkFacts {
   readonly staysInTree: boolean;
   /** Whether any path without `..` from the top of the place is safe for this link. */
   readonly mayNameTop: boolean;
+  /** Whether a mount of this node made it, at this path and with this text. 0.7.0 does not say. */
+  readonly isOfMount?: boolean;
 }
 
 const FACTS_BYTES_MAX = 64 * 1024;

@@ -16,9 +16,11 @@ import { recover } from "../../lib/async/maybe_promise.ts";
 import { namesIn } from "../../namespace/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { type Chain, followChain, type Way } from "./follow_chain.ts";
-import { asFound, type OwnFile, type OwnFiles } from "./own_files.ts";
+import { asFound, asMounted, type OwnFile, type OwnFiles } from "./own_files.ts";
 import type { Place, Places } from "./places.ts";
 import { programAt } from "./program_at.ts";
+
+const RECENT_LINKS_MAX = 1000;
 
 type Server = FileServer<object, unknown>;
 
@@ -38,6 +40,8 @@ interface Tree {
  * 3. consists of this node's links, and ends at an executable file or at a path where nothing can be, or
  * 4. consists of links that were made through this node's tree, in a place that it stores, and ends at any absolute path.
  *    A relative link gets no such right, since a copy of another node's link at another depth is made here too.
+ *
+ * The facts of a link also say whether a mount made it. Only a mount knows where the kernel would get by it, so that decides the rest.
  */
 export class LinkJudge {
   constructor(readonly places: Places, readonly own: OwnFiles, readonly uidOf: (user: Principal) => number) {}
@@ -71,6 +75,8 @@ export class LinkJudge {
         return then(server.remove!(node, call), () => {
           this.own.delete(at);
           this.own.delete(asFound(at));
+          this.own.delete(asMounted(at, "kept"));
+          this.own.delete(asMounted(at, "recent"));
         });
       },
     };
@@ -94,13 +100,13 @@ export class LinkJudge {
 
   async #factsOf(tree: Tree, node: object, call: RequestContext): Promise<LinkFacts> {
     const { server } = tree;
-    const isDirectory = (server.qid(node).type & Qt.DIR) !== 0;
-    const text = isDirectory ? "" : await server.readlink!(node, call);
+    const isLink = (server.qid(node).type & Qt.SYMLINK) !== 0;
+    const text = isLink ? await server.readlink!(node, call) : "";
     const free = { text, climbs: 0, isFollowed: true, staysInTree: true, mayNameTop: true };
     const place = this.places.of(tree.storedOf(node));
     if (!place) return free;
     const ancestors = ancestorsOf(tree, node, place);
-    if (isDirectory) return { ...free, depth: ancestors.length };
+    if (!isLink) return { ...free, depth: ancestors.length };
     const way = wayIn(tree, place, call);
     const chain = await followChain(node, text, way);
     if (this.#isFree(tree, chain, place)) return free;
@@ -113,7 +119,20 @@ export class LinkJudge {
       isFollowed: await this.#isSafe(tree, chain, call),
       staysInTree: (await followChain(node, text, { ...way, enter })).end === "inside",
       mayNameTop: this.#hasNoExits(tree, node, place) || this.#isMade(tree, node, text),
+      isOfMount: this.#isOfMount(tree, node, text),
     };
+  }
+
+  /** A link that a client asks about needs its record, so that is kept from then on. */
+  #isOfMount(tree: Tree, link: object, text: string): boolean {
+    const at = this.#locationOf(tree, link);
+    if (!at) return false;
+    const recent = this.own.get(asMounted(at, "recent"));
+    if (recent) {
+      this.own.set(asMounted(at, "kept"), recent);
+      this.own.delete(asMounted(at, "recent"));
+    }
+    return this.own.get(asMounted(at, "kept"))?.text === text;
   }
 
   #isFree(tree: Tree, { end, links }: Chain, place: Place): boolean {
@@ -170,8 +189,15 @@ export class LinkJudge {
     const at = this.#locationOf(tree, link);
     if (!at) return;
     const record = () => this.own.set(at, { kind: "link", text, file: this.places.numberOf(link) });
-    if (text.startsWith("/")) return record();
     const place = this.places.of(link);
+    const mayBeReadBack = place && (text === "/dev/null" || !text.startsWith("/"));
+    if (mayBeReadBack && call.session && this.places.options.namespace.events.isCaching(call.session)) {
+      const mounted: OwnFile = { kind: "link", text };
+      const stays = staysBelow(text, ancestorsOf(tree, link, place).length - 1);
+      if (stays) this.own.set(asMounted(at, "recent"), mounted, RECENT_LINKS_MAX);
+      else this.own.set(asMounted(at, "kept"), mounted);
+    }
+    if (text.startsWith("/")) return record();
     if (!place || this.#hasNoExits(tree, link, place)) return;
     return followChain(link, text, wayIn(tree, place, call)).then(({ end }) => {
       if (typeof end === "object") record();

@@ -27,6 +27,14 @@ export function asFound({ store, path }: Location): Location {
   return { store: `found in ${store}`, path };
 }
 
+/**
+ * Where a link is recorded that a mount of this node made. That lets mounts read it back, and gives it no right in the tree. A package
+ * manager makes thousands that need no record, so one stays among the `recent` ones until it is known to need it.
+ */
+export function asMounted({ store, path }: Location, rank: "kept" | "recent"): Location {
+  return { store: `${rank} by a mount in ${store}`, path };
+}
+
 /** The symlinks that this node made and the recipes that it approved. They are kept in the home, where no other node writes. */
 export class OwnFiles {
   #stores: Map<string, Map<string, OwnFile>> | undefined;
@@ -43,12 +51,12 @@ export class OwnFiles {
     return this.#all.get(store)?.values().some(matches) ?? false;
   }
 
-  set(at: Location, record: OwnFile): void {
+  set(at: Location, record: OwnFile, countMax = RECORDS_MAX): void {
     const before = this.get(at);
     if (before?.kind === record.kind && before.text === record.text && before.file === record.file) return;
     const records = this.#all.getOrInsertComputed(at.store, () => new Map());
     records.delete(at.path);
-    evictOldest(records.set(at.path, record), RECORDS_MAX);
+    evictOldest(records.set(at.path, record), countMax);
     this.#save();
   }
 

@@ -13,7 +13,7 @@ import {
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 import { outputName, RECIPE_HEAD_BYTES } from "../../servers/computed/mod.ts";
-import { asFound, type OwnFile, type OwnFiles } from "./own_files.ts";
+import { asFound, asMounted, type OwnFile, type OwnFiles } from "./own_files.ts";
 import type { Location, Places } from "./places.ts";
 
 type Server = FileServer<object, unknown>;
@@ -121,6 +121,8 @@ export class RecipeApprovals {
       const to = this.places.locationOf(node)!;
       this.own.move(from, to, isDirectory);
       this.own.move(asFound(from), asFound(to), isDirectory);
+      this.own.move(asMounted(from, "kept"), asMounted(to, "kept"), isDirectory);
+      this.own.move(asMounted(from, "recent"), asMounted(to, "recent"), isDirectory);
     });
   }
 

@@ -9,7 +9,7 @@ import {
   S,
 } from "../../../9p/mod.ts";
 import { RENAME_NOREPLACE } from "../../../os/libc/mod.ts";
-import { readContainedLink } from "../contained_links.ts";
+import { noteMadeLink, readContainedLink } from "../contained_links.ts";
 import { type FileSystem, type Operations, stale } from "../file_system.ts";
 import type { Dentry, Inode } from "../inodes.ts";
 import { abi } from "../kernel/abi.ts";
@@ -40,6 +40,7 @@ export function nameOperations(
     const node = await server.make(dir.node, name, { ...creationOf(fs, request, mode), ...more }, request);
     await handOver(fs, request, node, mode);
     const inode = await fs.enter({ dir, name, node }, undefined, request);
+    if (more?.target !== undefined) await noteMadeLink(fs, node, more.target, request);
     if (inode.isDirectory && epoch === fs.cache.epoch) fs.cache.names.made(inode, making);
     return fs.entry(inode, epoch);
   }
