@@ -142,7 +142,7 @@ export class Incarnation {
       database.repair((act) => {
         for (const ino of database.files) changed.add(ino);
         documents.begin(index.seq, sec);
-        act();
+        documents.repairing(act);
         show(documents.beyond(documents.commit(index.seq, sec)));
       });
     }

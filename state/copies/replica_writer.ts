@@ -115,8 +115,9 @@ export class ReplicaWriter {
     const { contents, fetched, folderChunks } = this.#options;
     return {
       lackingOf: ({ descriptor, start, end, withLists }) => {
-        const lacking =
-          () => [...contents.reader.lacking(decodeDescriptor(descriptor), start, end, withLists)];
+        const lacking = () => [
+          ...contents.reader.lacking(decodeDescriptor(descriptor), start, end, withLists),
+        ];
         const { came = [], awaited = [] } = Object.groupBy(
           lacking(),
           ({ id }) => fetched.isPending(id) ? "came" : "awaited",
@@ -207,7 +208,8 @@ export class ReplicaWriter {
       const isGone = (content: Uint8Array) => contents.lacks(content);
       const ended = rights()?.isReader
         ? new Set<NodeId>()
-        : documents().resolveOwn(received.edges, isGone, index.seq, sec);
+        : documents().resolveOwn(received.edges, isGone, index.seq, sec)
+          .union(documents().keepChoices(received.overruled, index.seq, sec));
       this.merged.note(documents().tree, index, nodes);
       reconcile(nodes.union(ended), version, held);
       this.#arriving.endIfComplete();

@@ -18,6 +18,7 @@ import {
   type Author,
   authorOf,
   type Changes,
+  type Choice,
   type DocId,
   type EdgeRow,
   type Facts,
@@ -209,13 +210,19 @@ export class DocumentManager {
     records: readonly SignedRecord[],
     seq: number,
     sec: number,
-  ): { nodes: Set<NodeId>; edges: readonly EdgeRow[]; refused: readonly Refused[]; contents: Stored[] } {
+  ): {
+    nodes: Set<NodeId>;
+    edges: readonly EdgeRow[];
+    refused: readonly Refused[];
+    contents: Stored[];
+    overruled: readonly Choice[];
+  } {
     const { good, refused } = checkAll(this.journal.authors, records, {
       hashOf: (author, number) => this.journal.hashOf(author, number),
       isContent: ({ size, descriptor }) => isDescriptorOf(size, descriptor),
     });
     const incoming = good.map((each) => each.incoming);
-    const { documents, updated } = this.#writer.receive(incoming);
+    const { documents, updated, overruled } = this.#writer.receive(incoming);
     this.#arrivals = arrivalsOfRecords(incoming);
     this.journal.receive(seq, sec, good.map(({ signed }) => signed));
     this.compaction.noteChanged(this.#documents.received(documents, this.journal.lastId));
@@ -224,7 +231,7 @@ export class DocumentManager {
     // A statement counts once all of its speaker's records have arrived, so more may be stable now.
     if (good.length > 0) this.compaction.heard();
     const contents = contentsIn(incoming.map(({ changes }) => changes));
-    return { nodes: nodesOf([updated]), edges: updated.rows.edges, refused, contents };
+    return { nodes: nodesOf([updated]), edges: updated.rows.edges, refused, contents, overruled };
   }
 
   /**
@@ -276,6 +283,26 @@ export class DocumentManager {
     const updates = this.commit(seq, sec);
     this.#affected.forget();
     return nodesOf(updates);
+  }
+
+  /** Makes conflict files of the choices that `receive` has found overruled. Returns the affected nodes. */
+  keepChoices(choices: readonly Choice[], seq: number, sec: number): Set<NodeId> {
+    if (choices.length === 0) return new Set();
+    this.begin(seq, sec);
+    this.#writer.keepChoices(choices);
+    const updates = this.commit(seq, sec);
+    this.#affected.forget();
+    return nodesOf(updates);
+  }
+
+  /** Runs `act`, whose operations repair a merge. */
+  repairing(act: () => void): void {
+    this.#operations.isRepairing = true;
+    try {
+      act();
+    } finally {
+      this.#operations.isRepairing = false;
+    }
   }
 
   /** Call after a merge for each changed file that is open for writing: see `leadOf`. */

@@ -1,10 +1,18 @@
 import type { Timestamp } from "../../9p/mod.ts";
 import type { Create, CreateFile, Link, Operation, Rename, SetAttributes } from "../operation/mod.ts";
-import { type IndexWriter, type NodeRow, ROOT_INO, sameTime, type SqliteTreeIndex } from "../store/mod.ts";
+import {
+  type IndexWriter,
+  type NodeRow,
+  ROOT_INO,
+  sameTime,
+  splitCompanion,
+  type SqliteTreeIndex,
+} from "../store/mod.ts";
 import {
   type At,
   type Author,
   type EdgeRow,
+  lostName,
   type NodeId,
   nodeId,
   ROOT,
@@ -34,6 +42,8 @@ export interface DocumentOperationsOptions {
  * Applies logged operations to the documents, translating the index's inode numbers to the tree's node ids.
  */
 export class DocumentOperations {
+  /** Set while this replica tidies up after a merge, which is no choice of a user. */
+  isRepairing = false;
   readonly #options: DocumentOperationsOptions;
 
   constructor(options: DocumentOperationsOptions) {
@@ -58,9 +68,14 @@ export class DocumentOperations {
         return writer.link({ node, parent, name }, time);
       }
       case "unlink":
-        return this.#unlink(operation.parent, operation.name, operation.time, operation.ino);
+        return this.#resolving(
+          operation,
+          () => this.#unlink(operation.parent, operation.name, operation.time, operation.ino),
+        );
       case "rename":
-        return this.#rename(operation);
+        // Under another conflict name, the file is still undecided.
+        if (lostName(operation.toName) !== undefined) return this.#rename(operation);
+        return this.#resolving(operation, () => this.#rename(operation));
       case "attributes":
         return this.#attributes(operation);
       case "xattr": {
@@ -142,6 +157,26 @@ export class DocumentOperations {
     if (flags !== 0) xattrs.set(FLAGS_XATTR, new Uint8Array([flags]));
     for (const [key, value] of xattrs) writer.setxattr(this.#id(ino) ?? node, key, value, time);
     writer.setattr(this.#id(ino) ?? node, {}, time);
+  }
+
+  /** Runs `act`, which takes a name away. If that is a conflict name, the user has chosen the file that has the original name afterwards. */
+  #resolving(
+    { parent: parentIno, name, time }: Pick<Rename, "parent" | "name" | "time">,
+    act: () => void,
+  ): void {
+    const { tree, writer, affected } = this.#options;
+    const lost = this.isRepairing ? undefined : lostName(name);
+    const parent = lost === undefined ? undefined : this.#id(parentIno);
+    // An SQLite journal must never outlast its removal.
+    if (lost === undefined || !parent || splitCompanion(lost).suffix !== "") return act();
+    writer.refresh([]);
+    // A long name is cut in its conflict name.
+    const original = tree.conflicts(parent).find(({ shown }) => shown?.name === name)?.name ?? lost;
+    act();
+    const chosen = writer.confirm({ parent, name: original }, time);
+    if (chosen === undefined) return;
+    affected.compare(chosen);
+    affected.compare(parent);
   }
 
   /**

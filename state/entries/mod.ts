@@ -31,7 +31,7 @@ export {
 export { BadDocument, type DocumentCore, type TreeDocument } from "./document.ts";
 export { type Documents, MemoryDocuments } from "./documents.ts";
 export { type Dot, packValue, payloadOf, unpackValue } from "./dot.ts";
-export { COUNTER_MAX, type Edge, packEdge, type Removed } from "./edge.ts";
+export { COUNTER_MAX, type Edge, packEdge, type Removed, unpackEdge } from "./edge.ts";
 export {
   type Candidate,
   compareCandidates,

@@ -71,3 +71,4 @@ export { type ShownNode, shownTree } from "./shown_tree.ts";
 export type { Merger, MergeRequest } from "./node_state.ts";
 export { type Updated, View } from "./view.ts";
 export { type Incoming, TreeWriter } from "./writing/writer.ts";
+export type { Choice } from "./writing/overruled_choices.ts";

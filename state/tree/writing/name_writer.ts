@@ -94,6 +94,37 @@ export class NameWriter {
     if (to.parent !== at.parent) this.touch(at.parent, time);
   }
 
+  /**
+   * Writes the edge of the file with this name again, after a conflict was resolved in its favour, and returns the file. The edge then
+   * beats a concurrent removal. It keeps its counter, so that a concurrent move still wins, and its time: see overruled_choices.ts.
+   *
+   *     A: rm f.conflict-…, to keep f = "a"
+   *     B: mv f.conflict-… f, to keep "b"
+   *     Both show: f and f.conflict-…, with "a" and "b"
+   */
+  confirm({ parent, name }: Pick<At, "parent" | "name">, time: Time): NodeId | undefined {
+    this.#keys.updateIndex();
+    const { index } = this.#keys;
+    const rivals = [parent, ...index.aliases(parent)].flatMap((each) => index.named(each, name))
+      .filter(({ alive, version }) => alive && !version);
+    const row = rivals.find(({ shown, directory }) => shown?.name === name && !directory);
+    if (!row) return undefined;
+    if (row.removed) this.#move(row, row, time);
+    else {
+      const facts = this.#keys.factsOf(row.node);
+      const edges = facts.places.get(row.slot) ?? [];
+      // The new author must not lose a tie that the old one has won.
+      const isTied = rivals.length > 1 ||
+        edges.some((edge) => edge.doc !== edges[0].doc && edge.counter === row.counter);
+      const counter = isTied ? counterAbove(edges) : row.counter;
+      this.#rewrite(row, facts, (edge) => ({ ...edge, counter }), edges[0].time);
+    }
+    // Otherwise the old time would become the latest one of the file and of its directories.
+    this.#nodes.setattr(row.node, {}, time);
+    for (const directory of new Set([row.parent, parent])) this.touch(directory, time);
+    return row.node;
+  }
+
   /** A name that `act` frees goes to the best of its rivals, which would otherwise keep their conflict names. */
   passingOn(act: () => void): void {
     this.#isPassingOn = true;
@@ -181,27 +212,48 @@ export class NameWriter {
   }
 
   /** The places of hidden files with the same name that this one represents. */
-  #duplicatesOf(place: EdgeRow): EdgeRow[] {
-    const { shown, name } = place;
+  #duplicatesOf(place: EdgeRow, rivals = this.#rivalsOf(place)): EdgeRow[] {
+    return rivals.filter((row) => isHidden(row) && represents(place, row, (id) => this.#keys.index.node(id)));
+  }
+
+  /** All rows that claim the name of a shown place, with its own. */
+  #rivalsOf({ shown, name }: EdgeRow): EdgeRow[] {
     if (!shown) return [];
     const { index } = this.#keys;
-    return [shown.parent, ...index.aliases(shown.parent)].flatMap((parent) => index.named(parent, name))
-      .filter((row) => isHidden(row) && represents(place, row, (id) => index.node(id)));
+    return [shown.parent, ...index.aliases(shown.parent)].flatMap((parent) => index.named(parent, name));
   }
 
   /**
    * Call before changing a file. Its user sees it and its hidden duplicates as one file, so the duplicates
    * are removed, or they would reappear as conflict files. If the file is itself hidden at one name and shown
    * at another, it loses the hidden name. If it is shown nowhere, it keeps its names, and the change causes a
-   * conflict.
+   * conflict. Returns the files that have lost a name to this one, for `confirmIfTaken`.
    */
-  removeDuplicates(node: NodeId, time: Time): void {
-    if (this.#keys.created(node)) return;
+  removeDuplicates(node: NodeId, time: Time): EdgeRow[] {
+    if (this.#keys.created(node)) return [];
     const rows = this.#keys.index.edges(node).filter((row) => row.alive && !row.version && !row.directory);
     const isShown = rows.some(({ shown }) => shown);
+    const losers: EdgeRow[] = [];
     for (const row of rows) {
       if (isHidden(row) && isShown) this.#removePlace(row, time);
-      for (const other of this.#duplicatesOf(row)) if (other.node !== node) this.#removePlace(other, time);
+      const rivals = this.#rivalsOf(row);
+      for (const other of this.#duplicatesOf(row, rivals)) {
+        if (other.node !== node) this.#removePlace(other, time);
+      }
+      if (!row.conflict) losers.push(...rivals.filter(({ conflict, version }) => conflict && !version));
+    }
+    return losers;
+  }
+
+  /** Call after writing a file. If it has taken the contents of one of its `losers`, that conflict file is gone, which is a resolution. */
+  confirmIfTaken(losers: readonly EdgeRow[], time: Time): void {
+    if (losers.length === 0) return;
+    this.#keys.updateIndex();
+    for (const { node, slot, name, shown } of losers) {
+      const isTaken = this.#keys.index.edges(node).some((row) =>
+        row.slot === slot && !row.version && (isHidden(row) || row.shown?.name === name)
+      );
+      if (isTaken && shown) this.confirm({ parent: shown.parent, name }, time);
     }
   }
 

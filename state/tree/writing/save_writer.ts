@@ -90,13 +90,14 @@ export class SaveWriter {
     const there = this.#names.onlyName(over);
     if (!there) return false;
     this.#names.pinRevived(there.parent, time);
-    this.#names.removeDuplicates(over.node, time);
+    const losers = this.#names.removeDuplicates(over.node, time);
     this.#nodes.copyFrom(over.node, from, this.#options.isText(at.node, over), time);
     this.#names.removeAfterSave(row, over, from.content ?? NOTHING, time);
     // The edge may be in an alias of the shown directory, whose time must change too.
     if (row.parent !== at.parent) this.#names.touch(at.parent, time);
     this.#names.touch(over.parent, time);
     this.#options.goesOn(at.node, over.node);
+    this.#names.confirmIfTaken(losers, time);
     return true;
   }
 

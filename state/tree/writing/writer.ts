@@ -18,6 +18,7 @@ import { KeyWriter, type KeyWriterOptions } from "./key_writer.ts";
 import { NameWriter } from "./name_writer.ts";
 import { type At, NodeWriter } from "./node_writer.ts";
 import type { Changes } from "./open_batch.ts";
+import { type Choice, isOverruled, keepChoice, opposedChoice } from "./overruled_choices.ts";
 import { type SaveOptions, SaveWriter } from "./save_writer.ts";
 import { trimmed } from "./trim.ts";
 import type { Updated } from "../view.ts";
@@ -124,6 +125,16 @@ export class TreeWriter {
     this.#saves?.finishBackupSave(at.node, time);
   }
 
+  /** See `NameWriter.confirm`. */
+  confirm(name: Pick<At, "parent" | "name">, time: Time): NodeId | undefined {
+    return this.#names.confirm(name, time);
+  }
+
+  /** Brings back, as conflict files, the choices that `receive` has found overruled. */
+  keepChoices(choices: readonly Choice[]): void {
+    for (const choice of choices) keepChoice(this.#keys, choice);
+  }
+
   /** See `NameWriter.passingOn`. */
   passingNamesOn(act: () => void): void {
     this.#names.passingOn(act);
@@ -147,8 +158,9 @@ export class TreeWriter {
    */
   content(node: NodeId, content: Content, from?: readonly VersionId[]): void {
     const written = this.#saves?.finishBackupSave(node, content.mtime) ?? node;
-    this.#names.removeDuplicates(written, content.mtime);
+    const losers = this.#names.removeDuplicates(written, content.mtime);
     this.#nodes.content(written, content, from);
+    this.#names.confirmIfTaken(losers, content.mtime);
   }
 
   /** Sets an extended attribute, or without a value removes it. */
@@ -172,12 +184,14 @@ export class TreeWriter {
    * Applies other replicas' records, which must come in causal order and only once each. A put replaces the
    * values in its causal past, and concurrent values stay as its siblings.
    */
-  receive(incoming: Iterable<Incoming>): Received {
+  receive(incoming: readonly Incoming[]): Received & { readonly overruled: readonly Choice[] } {
     if (!this.#keys.isEmpty) throw new Error("A batch is open: commit it before receiving");
     this.#keys.updateIndex();
     const { documents } = this.#keys;
     const changed = new Set<DocId>();
-    for (const { author, number, hasSeen, changes } of incoming) {
+    const opposed: Choice[] = [];
+    for (const record of incoming) {
+      const { author, number, hasSeen, changes } = record;
       for (const [id, puts] of changes) {
         const document = documents.get(id) ?? documents.create(id);
         changed.add(id);
@@ -189,13 +203,22 @@ export class TreeWriter {
           };
           const before = document.get(key);
           const values = before.length > 0 ? before.filter(stays) : [];
+          if (payload && values.length > 0 && parseKey(key)?.kind === "edge") {
+            const choice = opposedChoice(this.#keys, { node, record, payload, unseen: values }, incoming);
+            if (choice) opposed.push(choice);
+          }
           if (payload) values.push(packValue(payload, node, { author, number }));
           document.set(key, values);
           this.#keys.markDirty(id, key);
         }
       }
     }
-    return { documents: changed, updated: this.#keys.commitReceived(changed) };
+    const updated = this.#keys.commitReceived(changed);
+    return {
+      documents: changed,
+      updated,
+      overruled: opposed.filter((choice) => isOverruled(this.#keys, choice)),
+    };
   }
 
   /** Writes existing payloads again, as new writes of this batch. */
