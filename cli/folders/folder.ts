@@ -27,6 +27,7 @@ import type { Tree } from "../../9p/mod.ts";
 import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { runAttached } from "../base/command_line/attached.ts";
 import { momentText } from "../base/text/field_text.ts";
+import { plainCopyOption } from "./plain_copy_option.ts";
 import { THIN_HELP, thinOption } from "./thin.ts";
 import { massDeletionText } from "../../services/folders/texts/mass_deletion_text.ts";
 import { setUpFolder } from "../../services/jobs/folders/set_up_folder.ts";
@@ -37,6 +38,7 @@ interface AddOptions extends ConnectOptions {
   receiveOnly?: boolean;
   sendOnly?: boolean;
   thin?: boolean;
+  allowPlainCopy?: boolean;
   wait: boolean;
 }
 
@@ -140,6 +142,7 @@ function defineAdd(command: Command): void {
     .option("--no-send-only", "write to it again")
     .addOption(thinOption())
     .option("--no-thin", "make a thin folder ordinary again")
+    .addOption(plainCopyOption())
     .option("--no-wait", "return before the folder is in sync")
     .details(`
 Either side may be missing, or have files: each gets those of the other. Where
@@ -162,20 +165,27 @@ Examples:
 async function add(
   given: string,
   path: string | undefined,
-  { receiveOnly, sendOnly, thin, wait, ...options }: AddOptions,
+  { receiveOnly, sendOnly, thin, wait, allowPlainCopy, ...options }: AddOptions,
 ): Promise<void> {
   if (path !== undefined && !path.startsWith("/")) {
     throw new Exit("usage", `${visible(path)} is not a path of the tree, such as /data/notes`);
   }
   await using tree = await connectToNode(options);
-  const inMesh = await setUpFolder(TERMINAL, tree, given, { path, receiveOnly, sendOnly, thin, wait });
-  if (inMesh) await addInMesh(inMesh.words, inMesh.direction, { thin, wait, ...options });
+  const inMesh = await setUpFolder(TERMINAL, tree, given, {
+    path,
+    receiveOnly,
+    sendOnly,
+    thin,
+    wait,
+    allowPlainCopy,
+  });
+  if (inMesh) await addInMesh(inMesh.words, inMesh.direction, { thin, wait, allowPlainCopy, ...options });
 }
 
 async function addInMesh(
   words: string[],
   direction: string,
-  { thin, wait, ...options }: AddOptions,
+  { thin, wait, allowPlainCopy, ...options }: AddOptions,
 ): Promise<void> {
   if (!wait || direction === (words[0] === "share" ? "receive-only" : "send-only")) {
     throw new Exit(
@@ -186,6 +196,7 @@ async function addInMesh(
   const flags = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
   if (direction !== "both") flags.push(`--${direction}`);
   if (thin) flags.push("--thin");
+  if (allowPlainCopy) flags.push("--allow-plain-copy");
   if (await runAttached("/bin/sh", [LAUNCHER, ...words, ...flags]) !== 0) throw new Exit("failed", "");
 }
 

@@ -23,6 +23,8 @@ import { onPath } from "../base/on_path.ts";
 import { note, print, shellWord, visible, warn } from "../base/output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { keepLocal } from "../../services/jobs/sharing/keep_local.ts";
+import { plainCopyOption } from "../folders/plain_copy_option.ts";
+import { checkPlainCopy } from "../../services/jobs/folders/check_plain_copy.ts";
 import { localOption } from "../volumes/local_globs.ts";
 import { newVolumeNameOf } from "../../services/jobs/folders/volume_name.ts";
 import { findShare } from "../../lib/text/mesh_names.ts";
@@ -71,6 +73,7 @@ export function define(command: Command): void {
     .addOption(thinOption("with --sync: "))
     .option("--in-place", "keep the folder as DIR.before, and mount the volume in its place")
     .addOption(localOption())
+    .addOption(plainCopyOption())
     .details(`
 To keep a folder the same on several machines, run lux9 share DIR --sync here,
 and lux9 subscribe NAME --sync DIR on the others.
@@ -186,18 +189,24 @@ function withNamed(
   };
 }
 
-/** Checks that a folder fits into the new volume `name`. */
+/** Checks that a folder may be copied into the new volume `name`, and fits. */
 async function checkCopy(tree: Tree, name: string, folder: string, options: Options): Promise<void> {
+  await checkPlainCopy(TERMINAL, tree, { folder, volume: name, allowPlainCopy: options.allowPlainCopy });
   const words = ["lux9", "share", folder, "--sync", "--thin"];
   for (const option of ["as", "with", "require"] as const) {
     if (options[option]) words.push(`--${option}`, options[option]);
   }
   if (options.readOnly) words.push("--read-only");
-  await checkSpace(TERMINAL, tree, { volume: name, folder, direction: "once" }, {
-    // A synced folder would share the files that --local keeps on this node.
-    path: options.local ? undefined : `/vol/${name}`,
-    thinCommand: words.map(shellWord).join(" ") + whereWords(options),
-  });
+  await checkSpace(
+    TERMINAL,
+    tree,
+    { volume: name, folder, direction: "once" },
+    {
+      // A synced folder would share the files that --local keeps on this node.
+      path: options.local ? undefined : `/vol/${name}`,
+      thinCommand: words.map(shellWord).join(" ") + whereWords(options),
+    },
+  );
 }
 
 /** A new volume with the files of a folder. */

@@ -23,6 +23,7 @@ import { counted } from "../../lib/text/counted.ts";
 import { connectToNode, withConnectOptions } from "../base/connect.ts";
 import { progress } from "../base/terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
+import { plainCopyOption } from "../folders/plain_copy_option.ts";
 import { localOption } from "../volumes/local_globs.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { EXPLAIN_AFTER_MS, onDemandAdvice, pausedError, watch } from "../../services/jobs/sharing/arrival.ts";
@@ -55,6 +56,7 @@ export function define(command: Command): void {
     .addOption(thinOption("with --sync: "))
     .option("--in-place <dir>", "put this folder's files into it, and mount it in the folder's place")
     .addOption(localOption())
+    .addOption(plainCopyOption())
     .details(`
 The replica is complete: it works while the other nodes are offline, and exchanges
 changes when they are back. ^C stops waiting; the node goes on copying. With

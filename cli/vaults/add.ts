@@ -4,6 +4,7 @@ import { print, printJson } from "../base/output.ts";
 import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
 import { readPaperKey } from "./client.ts";
 import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
+import { plainCopyOption } from "../folders/plain_copy_option.ts";
 import { vaultWithSettings, withBucket } from "./bucket_options.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import { Exit } from "../base/exit.ts";
@@ -46,6 +47,7 @@ export function defineAdd(command: Command): void {
     .option("--two-way", "let other machines change the folder through its vaults")
     .option("--no-two-way", "let only this machine change it (default for a new folder)")
     .option("--take-over", "continue an earlier backup from the folder as it is, as after a reinstall")
+    .addOption(plainCopyOption())
     .optionsGroup("Options for the vault:")
     .option("--key <file>", "use this paper key, also to open a vault that another node made; - asks for it")
     .option("--new-key", "replace the vault's paper key by a new one, or by that of --key")

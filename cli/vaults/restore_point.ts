@@ -34,6 +34,7 @@ import { restoreShortage } from "../../services/vaults/archive/restore_shortage.
 import { diskAt } from "../../services/space/disk_space.ts";
 import { allocatedAt } from "../../services/space/local_files.ts";
 import { reportShortage } from "../../services/jobs/report_shortage.ts";
+import { markRestored } from "../../services/folders/plain_copy.ts";
 import { homeOf } from "../base/home.ts";
 import { volumeFolder } from "../../node/home/mod.ts";
 import { forgetReplacedPacks } from "../../services/vaults/objects/mod.ts";
@@ -104,7 +105,11 @@ export function restorePoint(
     if (options.to === undefined) {
       return await withNode(
         options,
-        async (tree) => extractTo(remoteSide(tree), await emptyVolume(tree, name)),
+        async (tree) => {
+          const path = await emptyVolume(tree, name);
+          if (options.addr === undefined) await markRestored(volumeFolder(homeOf(options.home), name));
+          await extractTo(remoteSide(tree), path);
+        },
       );
     }
     // Only the folder itself is private, until it gets the mode that the point has for it.

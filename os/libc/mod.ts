@@ -22,3 +22,4 @@ export {
   tcpInfo,
 } from "./sockets.ts";
 export { syncFileSystem } from "./sync_file_system.ts";
+export { hasEncryptedInode } from "./has_encrypted_inode.ts";

@@ -28,7 +28,10 @@ export class FolderMemory {
   }
 
   /** Lists a folder of lux9.yaml with its settings. `isSynced`: the directory at its path is known to be the synced one. */
-  async note({ paused: _, ...entry }: FolderEntry, isSynced = false): Promise<void> {
+  async note(
+    { paused: _, allowPlainCopy: _allowed, ...entry }: FolderEntry,
+    isSynced = false,
+  ): Promise<void> {
     const { folder, path } = entry;
     try {
       const volume = await volumeAt(this.#options, path);

@@ -40,6 +40,7 @@ import {
   removalRefusal,
   type ThinSource,
 } from "./thin_removal.ts";
+import { makesPlainCopy, plainCopyText } from "./plain_copy.ts";
 import { FolderMemory } from "./folder_memory.ts";
 import { BackupFolders } from "./backup_folders.ts";
 import type { NodeFoldersOptions } from "./options.ts";
@@ -83,6 +84,8 @@ export class NodeFolders {
       readonly failure?: string;
     }
   >();
+  /** The folders whose entries a command is editing. Its job has asked about their encryption. */
+  readonly #editing = new Set<string>();
   #isStopped = false;
 
   constructor(options: NodeFoldersOptions) {
@@ -178,6 +181,24 @@ export class NodeFolders {
     if (before && before.direction !== "receive-only") return;
     const volume = await volumeAt(this.#options, path);
     if (volume !== undefined) await this.#options.vaults.checkFolder?.(volume, { folder, direction });
+  }
+
+  /** Throws if a new entry of lux9.yaml would copy encrypted files into a plain data directory without saying so. */
+  async checkEncryption(entry: FolderEntry, declared: readonly FolderEntry[]): Promise<void> {
+    const { folder, path, direction, allowPlainCopy } = entry;
+    const isNew = !declared.some((one) => one.folder === folder) && !this.#editing.has(folder);
+    if (!isNew || allowPlainCopy || direction === "receive-only") return;
+    const { namespace, call, volumes } = this.#options;
+    const volume = await volumeAt(this.#options, path);
+    const hasPath = async (): Promise<boolean> =>
+      await ignoreErrno(["ENOENT", "ENOTDIR"], namespace.walkPath(path, call)) !== undefined;
+    if (!await makesPlainCopy(folder, `${volumes.folder}/${volume ?? ""}`, hasPath)) return;
+    throw new NineError(
+      "EPERM",
+      `${
+        plainCopyText(folder, this.#home)
+      }. To accept the plain copy, add allowPlainCopy: true to this folder`,
+    );
   }
 
   /** Throws if a folder cannot become thin, or ordinary again. One that keeps its mode passes. */
@@ -635,10 +656,15 @@ export class NodeFolders {
   }
 
   async #edit(verb: string, folder: string, entry: object | undefined): Promise<void> {
-    await this.#options.configuration.edit(
-      `folder ${verb} ${folder}`,
-      (text) => folderIn(text, folder, entry),
-    );
+    this.#editing.add(folder);
+    try {
+      await this.#options.configuration.edit(
+        `folder ${verb} ${folder}`,
+        (text) => folderIn(text, folder, entry),
+      );
+    } finally {
+      this.#editing.delete(folder);
+    }
   }
 
   async stop(): Promise<void> {

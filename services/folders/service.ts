@@ -184,6 +184,7 @@ export const folders = declareService({
             (await all.get()).checkPlace(locations[i], locations.slice(0, i));
             await (await all.get()).checkNoVault(entry, declared);
             await (await all.get()).checkMode(entry, declared);
+            await (await all.get()).checkEncryption(entry, declared);
           } catch (thrown) {
             throw refusal(next, ["folders", i], thrown);
           }

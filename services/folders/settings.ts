@@ -25,6 +25,7 @@ export const FOLDER_ENTRY = z.lazy(() =>
     direction: z.enum(["both", "receive-only", "send-only"]).optional(),
     paused: z.boolean().optional(),
     thin: z.boolean().optional(),
+    allowPlainCopy: z.boolean().optional(),
     backup: z.strictObject({
       exclude: z.array(PATTERN).max(EXCLUSIONS_MAX).optional(),
       excludeCaches: z.boolean().optional(),

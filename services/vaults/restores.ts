@@ -18,6 +18,7 @@ import {
 } from "./store/mod.ts";
 import { connect, nameOf, type VaultLocation, vaultsThere } from "./locations.ts";
 import type { VaultsHost } from "./vaults_host.ts";
+import { markRestored } from "../folders/plain_copy.ts";
 import { keepFormerExclusions, markFormerBackup } from "../folders/former_backup.ts";
 import { otherKeysText } from "./other_keys.ts";
 import { volumeChoiceText } from "./volume_choice_text.ts";
@@ -119,12 +120,11 @@ export class Restores {
         folder,
         signal,
         (store) =>
-          runJob("describe", { paperKey }, {
-            store,
-            signal,
-            spare: this.host.spare,
-            isFollowed: () => !request.isPreview,
-          }),
+          runJob(
+            "describe",
+            { paperKey },
+            { store, signal, spare: this.host.spare, isFollowed: () => !request.isPreview },
+          ),
       )
         .then(
           (described) => described && found.set(folder, described),
@@ -257,6 +257,7 @@ export class Restores {
       if (isCheck) return lacking.count > 0 ? { ...row, lackingFiles: lacking.paths } : row;
       await this.#checkFree(name);
       const restored = `${this.#scratch}/${folder}/volume`;
+      await markRestored(restored);
       if (source) await markFormerBackup(restored);
       if (source?.exclusions) await keepFormerExclusions(restored, source.exclusions);
       await volumes.mount(name, (await this.#install(folder, name))[0]);

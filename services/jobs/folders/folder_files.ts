@@ -8,6 +8,7 @@ import { typedPath } from "./typed_path.ts";
 import { inVolume } from "../volume_path.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import type { FrontEnd } from "../front_end.ts";
+import type { PlainCopyOption } from "./check_plain_copy.ts";
 import { counted } from "../../../lib/text/counted.ts";
 
 export type { FolderRow };
@@ -22,7 +23,7 @@ export function orderFolder(tree: Tree, words: readonly string[]): Promise<void>
 }
 
 /** A folder as a command wants it. Without `thin`, one that is synced already keeps its mode. */
-export type WantedFolder = Pick<FolderRow, "folder" | "path" | "direction" | "thin"> & {
+export type WantedFolder = Pick<FolderRow, "folder" | "path" | "direction" | "thin"> & PlainCopyOption & {
   /** The folder as the user has written it, which may lead through a symlink. */
   readonly typed?: string;
 };

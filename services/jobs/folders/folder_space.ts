@@ -5,6 +5,7 @@ import type { MeshStatus } from "../../mesh/mod.ts";
 import { checkPlace } from "../../folders/check_place.ts";
 import { localHomeOf, type PlannedCopy } from "../../space/copy_space.ts";
 import { foldersOf, type WantedFolder } from "./folder_files.ts";
+import { checkPlainCopy } from "./check_plain_copy.ts";
 import { checkThin } from "./thin.ts";
 import { inVolume } from "../volume_path.ts";
 import { checkSpace, type SpaceOptions } from "./check_space.ts";
@@ -17,7 +18,7 @@ import type { FrontEnd } from "../front_end.ts";
 export async function checkFolder(
   ui: FrontEnd,
   tree: Tree,
-  { folder, path, direction, thin }: WantedFolder,
+  { folder, path, direction, thin, allowPlainCopy }: WantedFolder,
   plan?: PlannedCopy,
   options: SpaceOptions = {},
 ): Promise<boolean | undefined> {
@@ -35,10 +36,15 @@ export async function checkFolder(
   }
   plan ??= await planAt(tree, path);
   if (plan === undefined) return thin;
-  return await checkSpace(ui, tree, { ...plan, folder, direction, thin: thin ?? before?.thin }, {
-    ...options,
-    path,
-  });
+  if (!before && direction !== "receive-only") {
+    await checkPlainCopy(ui, tree, { folder, volume: plan.volume, path, allowPlainCopy });
+  }
+  return await checkSpace(
+    ui,
+    tree,
+    { ...plan, folder, direction, thin: thin ?? before?.thin },
+    { ...options, path },
+  );
 }
 
 /** Undefined for a path outside the volumes, which the node refuses. */

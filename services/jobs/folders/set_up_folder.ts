@@ -21,13 +21,14 @@ import { lastRemoved } from "../../folders/known_folders.ts";
 import { freePath, freeVolumeName, meshSyncWords } from "./default_place.ts";
 import { formerSyncOf, type RemovedFolder, removedFolders } from "./removed_folders.ts";
 import { backupNameOf } from "./volume_name.ts";
+import type { PlainCopyOption } from "./check_plain_copy.ts";
 import { typedPath } from "./typed_path.ts";
 import { wantsSharing } from "./wants_sharing.ts";
 import { addFlags } from "../../folders/sync/add_flags.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { createVolumeFor } from "./privacy.ts";
 
-interface FolderOptions {
+interface FolderOptions extends PlainCopyOption {
   /** A directory in a volume. */
   readonly path?: string;
   readonly receiveOnly?: boolean;
@@ -41,7 +42,7 @@ export async function setUpFolder(
   ui: FrontEnd,
   tree: Tree,
   given: string,
-  { path, receiveOnly, sendOnly, thin, wait }: FolderOptions,
+  { path, receiveOnly, sendOnly, thin, wait, allowPlainCopy }: FolderOptions,
 ): Promise<{ words: string[]; direction: string } | undefined> {
   const folder = await folderOf(tree, given);
   const synced = await foldersOf(tree);
@@ -72,13 +73,14 @@ export async function setUpFolder(
         await syncNewVolume(ui, tree, folder, await freeVolumeName(tree, backupNameOf(folder)), {
           sendOnly,
           thin,
+          allowPlainCopy,
           typed: given,
         });
         return undefined;
       }
     }
   }
-  const wanted = { folder, path: resolvePath(path), direction, thin, typed: given };
+  const wanted = { folder, path: resolvePath(path), direction, thin, allowPlainCopy, typed: given };
   wanted.thin = await checkFolder(ui, tree, wanted);
   if (wait) await syncFolder(ui, tree, wanted);
   else await addFolder(ui, tree, wanted);
@@ -175,13 +177,14 @@ async function syncNewVolume(
   tree: Tree,
   folder: string,
   name: string,
-  options: Pick<FolderOptions, "sendOnly" | "thin"> & { typed: string },
+  options: Pick<FolderOptions, "sendOnly" | "thin" | "allowPlainCopy"> & { typed: string },
 ): Promise<void> {
   const wanted = {
     folder,
     path: `/vol/${name}`,
     direction: options.sendOnly ? "send-only" : "both",
     thin: options.thin,
+    allowPlainCopy: options.allowPlainCopy,
     typed: options.typed,
   } as const;
   const thin = await checkFolder(ui, tree, wanted, { volume: name });

@@ -15,6 +15,7 @@ import { freeVolumeName } from "../folders/default_place.ts";
 import { formerSyncOf } from "../folders/removed_folders.ts";
 import { newVolumeNameOf } from "../folders/volume_name.ts";
 import { findMember } from "../../../lib/text/mesh_names.ts";
+import type { PlainCopyOption } from "../folders/check_plain_copy.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { createVolumeFor } from "../folders/privacy.ts";
@@ -23,7 +24,7 @@ type VolumeStatus = MeshStatus["volumes"][number];
 
 const ALL = "all";
 
-export interface ShareOptions {
+export interface ShareOptions extends PlainCopyOption {
   /** Names of nodes, separated by commas, or `all`. A share keeps each of these three terms that is undefined. */
   with?: string;
   readOnly?: boolean;
@@ -86,7 +87,12 @@ export async function shareSynced(
   }
   if (own) await confirmNewGuests(ui, tree, name, options);
   const direction = options.sendOnly ? "send-only" : before?.direction ?? "both";
-  const thin = await checkFolder(ui, tree, { folder, path, direction, thin: options.thin }, { volume: name });
+  const thin = await checkFolder(
+    ui,
+    tree,
+    { folder, path, direction, thin: options.thin, allowPlainCopy: options.allowPlainCopy },
+    { volume: name },
+  );
   if (!left) await createVolumeFor(tree, name, folder);
   let isAdded = false;
   await syncFolder(

@@ -17,6 +17,7 @@ import { localHomeOf } from "../../space/copy_space.ts";
 import { placementsFolder } from "../../../node/home/folder.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { arrived, LOOK_MS } from "./arrival.ts";
+import type { PlainCopyOption } from "../folders/check_plain_copy.ts";
 import type { NodeChoice } from "../where_words.ts";
 
 /** The suffix of a volume that was renamed for the shared one, and of a file that differs from the shared one. */
@@ -24,7 +25,7 @@ export const BEFORE = "before";
 /** How long the news of a share may take to arrive, as when a script subscribes right after joining and sharing. */
 const ANNOUNCEMENT_MS = 5000;
 
-export interface SubscribeOptions extends NodeChoice {
+export interface SubscribeOptions extends NodeChoice, PlainCopyOption {
   at?: string;
   as?: string;
   local?: string[];
@@ -167,15 +168,20 @@ export async function subscribeOn(
   if (synced !== undefined) {
     await checkSubfolder(tree, { of: "own", volume: name, path: inside });
     const path = joinPath(places[0], inside);
-    await syncFolder(ui, tree, { folder: synced, path, direction, thin, typed: options.sync }, {
-      awaitsPeers: true,
-      async meanwhile() {
-        if (state === "whole") return;
-        // The folder's progress is much cheaper to ask for, and the mesh's status explains a transfer that has stopped.
-        await showArrival(ui, tree, synced, bytesAll);
-        await arrived(ui, tree, volume, { advice: folderAdvice({ folder: synced, thin }) });
+    await syncFolder(
+      ui,
+      tree,
+      { folder: synced, path, direction, thin, typed: options.sync },
+      {
+        awaitsPeers: true,
+        async meanwhile() {
+          if (state === "whole") return;
+          // The folder's progress is much cheaper to ask for, and the mesh's status explains a transfer that has stopped.
+          await showArrival(ui, tree, synced, bytesAll);
+          await arrived(ui, tree, volume, { advice: folderAdvice({ folder: synced, thin }) });
+        },
       },
-    });
+    );
     if (direction === "receive-only") await warnOfUnsent(ui, tree, synced);
   }
   if (folder !== undefined) {

@@ -3,6 +3,7 @@ import type { PlannedCopy } from "../../space/copy_space.ts";
 import { type NodeChoice, whereWords } from "../where_words.ts";
 import type { WantedFolder } from "../folders/folder_files.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
+import { checkPlainCopy, type PlainCopyOption } from "../folders/check_plain_copy.ts";
 import { checkSpace } from "../folders/check_space.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -22,12 +23,13 @@ export async function checkSubscription(
   ui: FrontEnd,
   tree: Tree,
   subscription: Subscription,
-  where: NodeChoice,
+  options: NodeChoice & PlainCopyOption,
 ): Promise<boolean | undefined> {
   const { volume, shared, inside, isOnDemand, isComplete, synced, adopted } = subscription;
+  const { allowPlainCopy } = options;
   const plan = { volume, inside, isOnDemand, shared: isComplete ? undefined : shared };
   const command = (...words: string[]) =>
-    `lux9 subscribe ${words.map(shellWord).join(" ")}${whereWords(where)}`;
+    `lux9 subscribe ${words.map(shellWord).join(" ")}${whereWords(options)}`;
   const ways = isComplete
     ? []
     : [`To fetch files only when they are read: ${command(shared, "--contents", "on-demand")}`];
@@ -35,8 +37,9 @@ export async function checkSubscription(
     if (subscription.isWholeFirst) await checkSpace(ui, tree, plan, { ways });
     const subfolder = `${shared}${inside.replace(/\/$/, "")}/SUBFOLDER`;
     ways.push(`To sync only a part: ${command(subfolder, "--sync", synced.folder)}`);
-    return await checkFolder(ui, tree, synced, plan, { ways });
+    return await checkFolder(ui, tree, { ...synced, allowPlainCopy }, plan, { ways });
   }
+  if (adopted !== undefined) await checkPlainCopy(ui, tree, { folder: adopted, volume, allowPlainCopy });
   if (adopted === undefined && (isOnDemand || isComplete)) return undefined;
   return await checkSpace(ui, tree, { ...plan, folder: adopted, direction: "once" }, { ways });
 }

@@ -5,6 +5,7 @@ import { reportSynced, type Synced } from "./report_synced.ts";
 import type { VaultPlan } from "../../vaults/mod.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { Exit } from "../../../os/mod.ts";
+import type { PlainCopyOption } from "../folders/check_plain_copy.ts";
 import { checkSpace } from "../folders/check_space.ts";
 import { typedPath } from "../folders/typed_path.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -34,7 +35,7 @@ const KEEP_BOTH_KEYS =
 const KEY_IN_DOUBT =
   "The vault may not have this paper key yet. Keep it, but if your next attempt shows another key, write that one down too";
 
-export interface BackupOptions extends SourceOptions {
+export interface BackupOptions extends SourceOptions, PlainCopyOption {
   newKey?: boolean;
   sameDisk?: boolean;
   withoutMesh?: boolean;
@@ -84,6 +85,7 @@ export async function backUp(
     vault: vault.path,
     compress,
     json,
+    allowPlainCopy: options.allowPlainCopy,
     async plan() {
       const plan = await planVault(ui, tree, found, where, options);
       // The folder may have got a separate backup by an earlier command without --take-over.

@@ -65,7 +65,10 @@ export async function restoreEarlierBackup(
   const entry = source.entry!;
   const volume = backup.volume ?? source.volume;
   const plan = { volume, backup: entry.backup };
-  const thin = await checkFolder(ui, tree, { ...entry, direction: "both" }, plan, { isQuiet: json });
+  // A restore must not fail for a choice that the user made with the backup.
+  const thin = await checkFolder(ui, tree, { ...entry, direction: "both", allowPlainCopy: true }, plan, {
+    isQuiet: json,
+  });
   ui.note(visible(`${entry.folder} continues the backup ${backupText(backup)}`));
   if (backup.volume === undefined) {
     await restore(ui, tree, backup, { vault, paperKey: paperKey!, volume, thin });

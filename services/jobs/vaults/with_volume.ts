@@ -3,6 +3,7 @@ import { createVolumeFor } from "../folders/privacy.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { Exit } from "../../../os/mod.ts";
 import { foldersOf, unmountAndDelete } from "../folders/folder_files.ts";
+import type { PlainCopyOption } from "../folders/check_plain_copy.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import { checkThin } from "../folders/thin.ts";
 import { vaultsOf } from "./client.ts";
@@ -19,7 +20,7 @@ export async function withVolume<Plan>(
   ui: FrontEnd,
   tree: Tree,
   source: Source,
-  { vault, compress, json, plan, add }: {
+  { vault, compress, json, allowPlainCopy, plan, add }: PlainCopyOption & {
     /** The vault's path, if it has one. */
     vault?: string;
     compress?: boolean;
@@ -34,7 +35,9 @@ export async function withVolume<Plan>(
     return await add(source, await plan());
   }
   const copy = { volume, vault, compresses: compress, backup: entry.backup };
-  const thin = await checkFolder(ui, tree, { ...entry, direction: "both" }, copy, { isQuiet: json });
+  const thin = await checkFolder(ui, tree, { ...entry, direction: "both", allowPlainCopy }, copy, {
+    isQuiet: json,
+  });
   const planned = await ui.interruptible(() => NO_BACKUP, async (signal) => {
     await createVolumeFor(tree, volume, entry.folder);
     return await orAborted(plan(), signal).catch(async (thrown) => {
