@@ -73,7 +73,14 @@ export function entryOperations(
   ): MaybePromise<T> {
     const places = [{ mount, inner, name }];
     const add = () => {
-      gate.locks?.checkNames(places, call);
+      try {
+        gate.locks?.checkNames(places, call);
+      } catch (refusal) {
+        // `mkdir -p` of a folder that has a locked file goes on only after EEXIST.
+        return then(tree.ifThere(() => tree.walk(mount.node(inner), name, call)), (found): T => {
+          throw found ? new NineError("EEXIST", `${JSON.stringify(name)} exists already`) : refusal;
+        });
+      }
       return inMember({ mount, inner }, act, call.signal);
     };
     return then(

@@ -75,6 +75,8 @@ Deno.test("a WebDAV lock binds other clients", async (t) => {
     assert.equal(await read("/data/work/plan"), "first");
     await word.expect(204, "PUT /data/work/plan", lock, "saved");
     await write("/data/work/beside", "free");
+    // mkdir -p and put -r go on after this error.
+    await assert.rejects(client.mkdir("/data/work"), { code: "EEXIST" });
     await client.setattr("/data/work/plan", { mode: 0o600 });
     await write("/ctl", "snapshot restore data early before other");
   });
