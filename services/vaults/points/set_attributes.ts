@@ -11,12 +11,21 @@ import {
 } from "../../../lib/rights/mod.ts";
 import type { Entry } from "../archive/entry.ts";
 
-/** Gives a new file the owner, attributes, mode and time of an entry. What cannot be set goes to `onLost`, and widens nobody's access. */
+/**
+ * Gives a new file the owner, attributes, mode and time of an entry. What cannot be set goes to `onLost`, and widens nobody's access.
+ * File systems refuse with errors of their own choice, so only `checkRefusal` makes one a failure, by throwing it.
+ */
 export async function setAttributes(
   file: CopyFile,
   entry: Entry,
   onLost: (what: string) => void,
+  checkRefusal?: (thrown: unknown) => Promise<void>,
 ): Promise<void> {
+  const succeeds = (change: Promise<void>): Promise<boolean> =>
+    change.then(() => true, async (thrown) => {
+      await checkRefusal?.(thrown);
+      return false;
+    });
   const { uid, gid, mtime } = entry;
   const isLink = (entry.mode & S.IFMT) === S.IFLNK;
   const modeAndTimes = (mode: number) => ({ mode: isLink ? undefined : mode & 0o7777, atime: mtime, mtime });
@@ -24,7 +33,7 @@ export async function setAttributes(
     return;
   }
   // The owner comes first, as a change of it takes capabilities away.
-  let { mode, xattrs } = await setOwner(file, entry, onLost);
+  let { mode, xattrs } = await setOwner(file, entry, onLost, succeeds);
   // An ACL and the mode come last, as they may take away the right to write attributes.
   for (const [name, value] of [...xattrs].sort(([a], [b]) => Number(isAcl(a)) - Number(isAcl(b)))) {
     if (MACHINES_OWN.has(name) || await succeeds(file.setXattr(name, value))) continue;
@@ -44,6 +53,7 @@ async function setOwner(
   file: CopyFile,
   entry: Entry,
   onLost: (what: string) => void,
+  succeeds: (change: Promise<void>) => Promise<boolean>,
 ): Promise<Pick<Entry, "mode" | "xattrs">> {
   const { uid, gid } = entry;
   if (await succeeds(file.change({ uid, gid }))) return entry;
@@ -55,9 +65,4 @@ async function setOwner(
   if (!hasGroup) onLost(`its group ${gid}, so its new group has no more access than others`);
   if (isPrivileged(entry)) onLost("its setuid, setgid or capabilities, which need its owner and group");
   return hasGroup ? withoutPrivileges(entry) : forOtherGroup(withoutPrivileges(entry));
-}
-
-/** File systems refuse with errors of their own choice, and the caller reports the loss. */
-function succeeds(change: Promise<void>): Promise<boolean> {
-  return change.then(() => true, () => false);
 }
