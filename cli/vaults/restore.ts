@@ -1,6 +1,6 @@
 import type { Command } from "../base/command_line/command.ts";
 import { collect } from "../base/command_line/arguments.ts";
-import { reportRestored, warnOfGaps } from "../../services/jobs/vaults/check_vault.ts";
+import { checkVault, checkVerdict, reportRestored } from "../../services/jobs/vaults/check_vault.ts";
 import { Exit } from "../base/exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { printJson, shellWord } from "../base/output.ts";
@@ -73,8 +73,9 @@ export function defineCheck(command: Command): void {
     .option("--key <file>", KEY_HELP)
     .option("--json", "as JSON")
     .details(`
-It restores each volume into the data directory, verifies it, and deletes it again, leaving out contents that would not fit. It changes
-nothing in the vault; lux9 vault sync --heal repairs that.
+It first updates a vault that this node writes, and fails if files or changes from before the command stay out of it. Then it restores
+each volume into the data directory, verifies it, and deletes it again, leaving out contents that would not fit. If it finds damage,
+lux9 vault sync --heal repairs that.
 
 Examples:
   lux9 vault check
@@ -184,23 +185,18 @@ async function check(
     const rows: RestoreRow[] = [];
     for (const { volume, vault } of wanted) {
       if (own.length === 0) await warnOfWithheld(tree, vault, volume);
-      const command = { do: "check", volume, vault: vaultWithSettings(vault, options), paperKey };
+      const command = { volume, vault: vaultWithSettings(vault, options), paperKey };
       rows.push(
-        ...await askVaults<RestoreRow[]>(TERMINAL, tree, command).catch((thrown) => {
+        ...await checkVault(TERMINAL, tree, command).catch((thrown) => {
           // The other vaults are still checked.
           if (own.length === 0) throw thrown;
           return [{ volume: volume!, vault, problems: [thrown.message] }];
         }),
       );
     }
-    await warnOfGaps(TERMINAL, tree, rows);
     return rows;
   });
-  report(
-    rows,
-    json,
-    ({ problems }) => problems.length === 0 ? "can be restored" : `has problems\n${HEAL_ADVICE}`,
-  );
+  report(rows, json, (row) => checkVerdict(row, HEAL_ADVICE));
 }
 
 /** Exits with 1 if any volume has a problem. */

@@ -19,6 +19,7 @@ export interface StandingProblem {
     | "guest-key"
     | "unprotected"
     | "object-lock"
+    | "refused-read"
     | "incident"
     | "damaged-objects"
     | "evicted-away";

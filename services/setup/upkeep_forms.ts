@@ -9,10 +9,9 @@ import { Exit, isWithin } from "../../os/mod.ts";
 import { meshStatusOf } from "../jobs/mesh/order_mesh.ts";
 import { folderOf, foldersOf, orderFolder, unmountAndDelete } from "../jobs/folders/folder_files.ts";
 import { removeFolder } from "../jobs/folders/remove_folder.ts";
-import { reportRestored, warnOfGaps } from "../jobs/vaults/check_vault.ts";
+import { checkVault, checkVerdict, reportRestored } from "../jobs/vaults/check_vault.ts";
 import {
   announceVaultLosses,
-  askVaults,
   loadFormat,
   lostFolderOf,
   vaultArgument,
@@ -20,7 +19,6 @@ import {
 } from "../jobs/vaults/client.ts";
 import { removeVault } from "../jobs/vaults/remove_vault.ts";
 import { syncVaults } from "../jobs/vaults/sync_vaults.ts";
-import type { RestoreRow } from "../vaults/mod.ts";
 import type { Form } from "./form_text.ts";
 import type { WebFrontEnd } from "./web_front_end.ts";
 
@@ -86,18 +84,12 @@ export async function checkBackup(ui: WebFrontEnd, tree: Tree, form: Form<"check
   }
   const paperKey = (await loadFormat()).paperKeyIn(form.paperKey);
   if (form.repair) await syncVaults(ui, tree, { volume, heals: true });
-  const rows = await askVaults<RestoreRow[]>(ui, tree, {
-    do: "check",
-    volume,
-    vault: vaultArgument(vault),
-    paperKey,
-  });
-  await warnOfGaps(ui, tree, rows);
+  const rows = await checkVault(ui, tree, { volume, vault: vaultArgument(vault), paperKey });
   const advice = form.repair
     ? "This node could not repair it"
     : 'To mend it, go back and choose "Repair it first"';
   reportRestored(ui, rows, {
-    verdict: ({ problems }) => problems.length === 0 ? "can be restored" : `has problems\n${advice}`,
+    verdict: (row) => checkVerdict(row, advice),
     timeText: (time) => time,
   });
 }

@@ -33,6 +33,11 @@ export interface RestoreRow {
   /** The volume's name, or its folder in the vault if the head cannot be read. */
   readonly volume: string;
   readonly vault: string;
+  /** The volume's folder in the vault. */
+  readonly folder?: string;
+  /** After a check that began with an update: the volume's name on this node, and whether the rehearsal itself found no problem. */
+  readonly ownVolume?: string;
+  readonly isIntact?: boolean;
   /** The date of the state. Absent, like the counts, if no volume could be built. */
   readonly time?: string;
   readonly files?: number;
@@ -128,7 +133,7 @@ export class Restores {
       )
         .then(
           (described) => described && found.set(folder, described),
-          (thrown) => rows.push({ volume: folder, vault, problems: [reasonOf(thrown)] }),
+          (thrown) => rows.push({ volume: folder, vault, folder, problems: [reasonOf(thrown)] }),
         );
     }
     signal.throwIfAborted();
@@ -214,7 +219,7 @@ export class Restores {
         ],
       };
     });
-    return { volume: name, vault: nameOf(this.host, request.place), ...row };
+    return { volume: name, vault: nameOf(this.host, request.place), folder, ...row };
   }
 
   #one(
@@ -324,7 +329,7 @@ export class Restores {
         ...boundedWork && { isOnDemand: true },
       };
       return runJob("restore", job, {
-        store: retryingReader(store, signal, (reason) => this.outage = reason),
+        store: retryingReader(backup?.refusals.watch(store) ?? store, signal, (reason) => this.outage = reason),
         signal,
         spare: this.host.spare,
         onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes,
@@ -332,7 +337,8 @@ export class Restores {
     }).catch(async (thrown) => {
       const head = backup?.file.memory.head;
       // A damaged pack does not end a restore, so the damage is in another object.
-      if (head && errnoOf(thrown) === Errno.EIO && !(thrown instanceof Outage)) {
+      const isDamage = errnoOf(thrown) === Errno.EIO && !(thrown instanceof Outage);
+      if (head && isDamage && !backup?.file.memory.scrub?.refused) {
         await backup?.suspect(refsOf(head).map(({ name }) => name), reasonOf(thrown));
       }
       throw thrown;

@@ -68,7 +68,7 @@ export interface VaultRow {
 
 /** A reason not to rely on a vault, even if it has all changes. */
 export interface VaultRisk {
-  readonly kind: "guest-key" | "object-lock";
+  readonly kind: "guest-key" | "object-lock" | "refused-read";
   readonly text: string;
   readonly command: string;
 }

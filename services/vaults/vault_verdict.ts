@@ -48,7 +48,7 @@ function problemsOf(row: VaultRow, now: Date): StandingProblem[] {
   const { volume, vault, state, incident, damagedObjects, risks = [], lostFolders = [] } = row;
   const problems = risks.map((risk): StandingProblem => ({
     ...risk,
-    failsSync: risk.kind === "object-lock",
+    failsSync: risk.kind !== "guest-key",
   }));
   for (const lost of lostFolders) {
     problems.push({ kind: "lost-folder", text: lostFolderText(lost), failsSync: true });

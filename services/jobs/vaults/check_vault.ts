@@ -1,14 +1,13 @@
 /** The parts of `lux9 vault check` that the web UI has too. */
 import type { Tree } from "../../../9p/mod.ts";
-import { gapText } from "../../../lib/stages/mod.ts";
 import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { counted } from "../../../lib/text/counted.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { Exit } from "../../../os/mod.ts";
 import type { RestoreRow } from "../../vaults/mod.ts";
-import { vaultGap } from "../../vaults/vault_verdict.ts";
 import type { FrontEnd } from "../front_end.ts";
-import { vaultsOf } from "./client.ts";
+import { askVaults } from "./client.ts";
+import { folderProblemsOf } from "./sync_vaults.ts";
 
 export interface Wording {
   /** Undefined prints nothing, as with `--json`. */
@@ -16,14 +15,24 @@ export interface Wording {
   timeText(time: string): string;
 }
 
-/** A state that can be restored need not be the present one. */
-export async function warnOfGaps(ui: FrontEnd, tree: Tree, checked: readonly RestoreRow[]): Promise<void> {
-  for (const row of (await vaultsOf(tree)).vaults) {
-    if (!checked.some(({ volume, vault }) => volume === row.volume && vault === row.vault)) continue;
-    for (const gap of [...row.gaps ?? [], vaultGap(row)]) {
-      if (gap) ui.warn(visible(`${row.volume} in ${row.vault}: ${gapText(gap)}`));
-    }
-  }
+/** Checks the volumes of one vault. A state that can be restored is not enough if a folder keeps files out of it. */
+export async function checkVault(
+  ui: FrontEnd,
+  tree: Tree,
+  request: { volume?: string; vault: object; paperKey: string },
+): Promise<RestoreRow[]> {
+  const rows = await askVaults<RestoreRow[]>(ui, tree, { do: "check", ...request });
+  const byVolume = rows.some(({ ownVolume }) => ownVolume) ? await folderProblemsOf(tree) : undefined;
+  return rows.map((row) => {
+    const lacking = byVolume?.get(row.ownVolume)?.filter(({ failsSync }) => failsSync) ?? [];
+    return { ...row, problems: [...row.problems, ...lacking.map(({ folder, text }) => `folder ${folder}: ${text}`)] };
+  });
+}
+
+/** `repairAdvice` is for a damaged vault. */
+export function checkVerdict({ problems, isIntact }: RestoreRow, repairAdvice: string): string {
+  if (problems.length === 0) return "can be restored";
+  return isIntact ? "is intact, but is not the whole backup that you asked for" : `has problems\n${repairAdvice}`;
 }
 
 /** Prints the results of a restore or a check. Exits with 1 if any volume has a problem. */

@@ -25,6 +25,7 @@ import {
   reasonToWrite,
 } from "./backup_rules.ts";
 import { ObjectLocks } from "./object_locks.ts";
+import { ReadRefusals } from "./read_refusals.ts";
 import { Schedule } from "./schedule.ts";
 import { Scrubber } from "./scrubber.ts";
 import { exclusionsOf, type SourceFolder, sourceFolders } from "./source_folders.ts";
@@ -76,6 +77,7 @@ export class Backup {
   readonly access: VaultAccess;
   readonly locks: ObjectLocks;
   readonly scrubber: Scrubber;
+  readonly refusals: ReadRefusals;
   /** Watches the calls of the running update on the vault. */
   readonly watchdog: Watchdog = new Watchdog();
   readonly #updating = new Serial();
@@ -129,6 +131,13 @@ export class Backup {
   ) {
     this.access = new VaultAccess(host, this, homeSecret);
     this.locks = new ObjectLocks(host.buckets, this, this.#stop.signal);
+    this.refusals = new ReadRefusals({
+      signal: this.#stop.signal,
+      file: () => this.file,
+      peek: (signal) => this.access.peek(signal),
+      // On a full disk the refusal stays in memory.
+      save: (scrub) => this.save({ memory: { ...this.file.memory, scrub } }).catch(host.onError),
+    });
     this.scrubber = new Scrubber({
       work,
       signal: this.#stop.signal,
@@ -171,6 +180,7 @@ export class Backup {
         const isDone = await this.#run().then(() => true, () => false);
         if (!isDone && this.#lastError?.state !== "failed") return "unreachable";
         // A vault that takes no more changes, as on a full disk, still has its restore points.
+        await this.refusals.retry();
         this.scrubber.resume();
         return isDone ? "done" : "failed";
       },
@@ -228,6 +238,7 @@ export class Backup {
     // The run reports a volume that does not open.
     const last = await this.#volume().then(({ log }) => log.last, () => 0);
     const incidents = await this.#runForCommand({ audit: SYNC_OBJECTS, checkpoints: "to free", ...request });
+    await this.refusals.retry();
     if (request.audit !== 0) incidents.push(...await this.#scrubAfterSync());
     await this.locks.keepNow();
     if (this.access.isGuestOfNode) await this.#awaitUpload();
@@ -245,6 +256,12 @@ export class Backup {
       ? "it cannot record writes to damaged or missing contents: see lux9 cat /log/errors"
       : "it cannot record its latest writes, as on a full disk: see lux9 status";
     return { incidents, gaps: [{ stage: "volume", name: this.file.volume, state: "behind", reason }] };
+  }
+
+  /** Whether the volume has changes that the vault lacks. Throws if the volume does not open. */
+  async lacksChanges(): Promise<boolean> {
+    await this.#volume();
+    return this.#hasChanges();
   }
 
   /** Updates the vault now, without an audit. Without a request, only if either side has changed. */
@@ -354,7 +371,7 @@ export class Backup {
       await within(LAST_MS, this.#run().catch(() => {}));
     }
     this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));
-    await Promise.all([this.#updating.idle, this.reader.ended, this.locks.running, this.scrubber.ended]);
+    await Promise.all([this.#updating.idle, this.reader.ended, this.locks.running, this.scrubber.ended, this.refusals.ended]);
     this.#store?.forget();
   }
 
@@ -390,7 +407,7 @@ export class Backup {
       trouble: stall === undefined ? this.#lastError : { state: "failed", reason: stall },
       isKeepingUp: this.#isKeepingUp,
     });
-    return this.locks.addTo(withDisk(row, this.file, this.#absence));
+    return this.refusals.addTo(this.locks.addTo(withDisk(row, this.file, this.#absence)));
   }
 
   /** Without a running node, only commands can read the vault back. Returns the incidents of a repair. */
@@ -576,7 +593,7 @@ export class Backup {
     // Damage in the replica must not keep this update from running, and is reported after it.
     if (!this.#isLackingJudged) await ignoreErrno(["EIO"], this.#judgeLacking(store, { wasAudit: false }));
     if ("node" in place) this.access.checkShare(shareOf(this.host.mesh(), volume)?.id);
-    const vault = await connect(this.host, place, signal);
+    const vault = this.refusals.watch(await connect(this.host, place, signal));
     try {
       const watch = <T>(call: Promise<T>) => this.watchdog.watch(orAborted(call, signal));
       const heads = () => watch(this.access.heads(vault));

@@ -26,6 +26,8 @@ export class ObjectLocks {
   #lastError: string | undefined;
   /** By the provider's clock. */
   #dueMs = 0;
+  /** The provider's clock, once the bucket has been reached. */
+  #clock: { readonly nowMs: number } | undefined;
 
   constructor(
     readonly buckets: Pick<Buckets, "client">,
@@ -43,7 +45,7 @@ export class ObjectLocks {
   /** For a command, which does not wait out the pause after a failure. */
   async keepNow(): Promise<void> {
     if (this.running) return await this.running;
-    if (this.#lastError && this.backup.file.renewsLocks) this.#dueMs = 0;
+    if (this.#failure !== undefined) this.#dueMs = 0;
     await this.keep();
   }
 
@@ -59,10 +61,8 @@ export class ObjectLocks {
     const days = this.#days;
     const isRenewed = this.backup.file.renewsLocks === true;
     const add = `lux9 vault add ${shellWord(row.volume)} ${shellWord(row.vault)}`;
-    if (isRenewed && this.#lastError) {
-      const text =
-        `Its Object Lock was not renewed (${this.#lastError}). The bucket needs a default retention, and the keys must ` +
-        `be allowed to read that and to read and set each object's. To stop trying: ${add} --no-renew-locks`;
+    if (this.#failure !== undefined) {
+      const text = `${this.#failure}. To stop trying: ${add} --no-renew-locks`;
       const command = `lux9 vault sync ${shellWord(row.volume)}`;
       return { ...row, risks: [...row.risks ?? [], { kind: "object-lock", text, command }] };
     }
@@ -76,10 +76,24 @@ export class ObjectLocks {
     return { ...row, objectLock: { days, isRenewed, text } };
   }
 
+  /** The end of the lock is stored, so it also shows after a restart, and while the bucket is out of reach. */
+  get #failure(): string | undefined {
+    const { renewsLocks, lockedUntilMs } = this.backup.file;
+    if (!renewsLocks) return undefined;
+    if (this.#lastError) {
+      return `Its Object Lock was not renewed (${this.#lastError}). The bucket needs a default retention, and the keys must ` +
+        "be allowed to read that and to read and set each object's";
+    }
+    if ((lockedUntilMs ?? 0) > (this.#clock?.nowMs ?? Date.now())) return undefined;
+    const end = lockedUntilMs ? `ran out on ${new Date(lockedUntilMs).toISOString().slice(0, 10)}` : "was never renewed";
+    return `Its Object Lock ${end}. The node renews it when it reaches the bucket`;
+  }
+
   async #keep(): Promise<void> {
     const { place, folder, renewsLocks, lockedUntilMs = 0 } = this.backup.file;
     if (!("bucket" in place)) return;
     const s3 = await this.buckets.client(place);
+    this.#clock = s3;
     const { nowMs } = s3;
     if (nowMs < this.#dueMs) return;
     this.#dueMs = nowMs + (renewsLocks ? RETRY_MS : DAY_MS);

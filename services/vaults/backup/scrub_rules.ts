@@ -7,7 +7,9 @@ export const FIRST_PASS_MS = 10 * 60_000;
 /** The monthly budget of a backup on another node or in a bucket. */
 export const REMOTE_BYTES_MAX = 10e9;
 
-export function isScrubDue({ dueMs }: ScrubProgress, nowMs: number): boolean {
+export function isScrubDue({ dueMs, refused }: ScrubProgress, nowMs: number): boolean {
+  // Each step would download the same objects, and end at the same one.
+  if (refused) return false;
   // No step is put off by more than a month, unless the clock was wrong then.
   return dueMs <= nowMs || dueMs > nowMs + MONTH_MS;
 }

@@ -154,7 +154,7 @@ export class Scrubber {
     const errno = errnoOf(thrown);
     // The row shows a vault that is away or paused, and the next update that reaches it resumes the pass.
     if (errno === Errno.EHOSTUNREACH || errno === Errno.ENOTCONN || errno === Errno.ENOENT) return;
-    this.#quietUntilMs = performance.now() + RETRY_MS;
+    if (!this.host.file().memory.scrub?.refused) this.#quietUntilMs = performance.now() + RETRY_MS;
     const reason = reasonOf(thrown);
     if (reason !== this.#lastError) this.host.onError(errno, `It could not be read back: ${reason}`);
     this.#lastError = reason;

@@ -9,6 +9,7 @@ import { folderName, type VaultStore } from "../store/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
 import { connect, membersOf, nameOf, shareOf } from "../locations.ts";
 import type { VaultsHost } from "../vaults_host.ts";
+import type { ReadRefusals } from "./read_refusals.ts";
 import type { VaultReaderOptions } from "./vault_reader.ts";
 import { explainAbsence } from "./vault_disk.ts";
 
@@ -18,6 +19,7 @@ interface BackupFacts {
   readonly name: string;
   readonly work: string;
   readonly isClaimed: boolean;
+  readonly refusals?: ReadRefusals;
 }
 
 /** The keys and rights with which a backup opens its vault. */
@@ -129,7 +131,7 @@ export class VaultAccess {
       vault.close();
       throw thrown;
     }
-    return vault;
+    return this.backup.refusals?.watch(vault) ?? vault;
   }
 
   /** The claims of other replicas in a locked vault. */

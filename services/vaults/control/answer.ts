@@ -5,7 +5,7 @@ import { guestRefusal } from "../head/mod.ts";
 import { isSameLocation, locationOf } from "../locations.ts";
 import { DiskGate } from "../store/mod.ts";
 import { COMMAND, type Command } from "./commands.ts";
-import { afterCheck } from "./after_check.ts";
+import { checkVault } from "./check_vault.ts";
 import { readSealed } from "./read_sealed.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { addVault, planVault } from "./add_vault.ts";
@@ -107,28 +107,16 @@ async function carryOut(vaults: VaultParts, command: AnyCommand, signal: AbortSi
       return await vaults.caches.pin(command.volume, command.path, command.removes, signal).then(() => ({}));
     case "restore-bounded":
       return await restoreBounded(vaults, command, signal);
-    default: {
-      const place = locationOf(vaults.host, command.vault);
-      const isCheck = command.do === "check";
-      const own = vaults.backups.active.find(({ file }) =>
-        file.volume === command.volume && isSameLocation(file.place, place)
-      );
-      // A node that was started for this command has not compared its folders yet. The rows of /vaults have the gaps.
-      if (isCheck && !vaults.host.isLasting) {
-        for (const { file } of vaults.backups.active) {
-          if (isSameLocation(file.place, place)) await vaults.host.flush(file.volume, signal);
-        }
-      }
-      const rows = await vaults.restores.run({
+    case "check":
+      return await checkVault(vaults, command, signal);
+    default:
+      return await vaults.restores.run({
         ...command,
-        place,
-        isCheck,
+        place: locationOf(vaults.host, command.vault),
+        isCheck: false,
         isPreview: command.do === "preview",
         signal,
-        ...isCheck && { own: own?.file.folder },
       });
-      return isCheck ? await afterCheck(rows, vaults.backups.all, { ...command, place, signal }) : rows;
-    }
   }
 }
 

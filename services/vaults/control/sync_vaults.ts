@@ -2,7 +2,8 @@ import { errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import { type Gap, STALL_MS } from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { type VaultRow, withGaps } from "../vault_row.ts";
-import { backupFailureOf } from "../backup/backup_row.ts";
+import type { Backup, Request } from "../backup/backup.ts";
+import { type BackupFailure, backupFailureOf } from "../backup/backup_row.ts";
 import { unfinishedWarnings } from "../unfinished_warnings.ts";
 import type { Command } from "./commands.ts";
 import type { VaultParts } from "./vault_parts.ts";
@@ -26,29 +27,10 @@ export async function syncVaults(
   }
   const usual = onlyLists ? { audit: 0 } : {};
   const flushes = new Map<string, Promise<Gap[]>>();
-  const results = await Promise.all(backups.map(async (backup) => {
-    const before = await flushes.getOrInsertComputed(
-      backup.file.volume,
-      (name) => retryEviction(vaults, name).then(() => vaults.host.flush(name, signal)),
-    );
-    try {
-      const store = await backup.replica();
-      const heads = store?.index.heads();
-      const { incidents, gaps } = await unlessBlocked(
-        store,
-        backup.sync(heals ? { audit: Infinity } : usual),
-      );
-      // A thin folder fetches the vault's new files only now, and the user may unplug the vault next.
-      const hasNews = store?.thin.isOn && store.index.heads() !== heads;
-      const folders = hasNews && before.length === 0
-        ? await vaults.host.flush(backup.file.volume, signal)
-        : before;
-      const unfinished = await unfinishedWarnings(vaults.host, backup.file.volume);
-      return { backup, incidents: [...incidents, ...unfinished], gaps: [...folders, ...gaps] };
-    } catch (thrown) {
-      return { backup, incidents: [], gaps: before, trouble: backupFailureOf(thrown) };
-    }
-  }));
+  const results = await Promise.all(backups.map(async (backup) => ({
+    backup,
+    ...await flushAndSync(vaults, backup, heals ? { audit: Infinity } : usual, signal, flushes),
+  })));
   if (unread) {
     throw new NineError(
       errnoOf(unread),
@@ -62,6 +44,44 @@ export async function syncVaults(
     const hidesError = ["working", "behind", "current"].includes(row.state);
     return withGaps({ ...row, ...hidesError && trouble, incidents }, gaps);
   });
+}
+
+interface SyncOutcome {
+  readonly incidents: string[];
+  /** The stages that have kept back changes from before the call. */
+  readonly gaps: Gap[];
+  /** Why the update failed, and whether the vault lacked changes when it began. */
+  readonly trouble?: BackupFailure;
+  readonly hadChanges?: boolean;
+}
+
+/** Brings the changes so far from a volume's folders into one vault. `flushes` lets the vaults of a volume share one scan. */
+export async function flushAndSync(
+  vaults: VaultParts,
+  backup: Backup,
+  request: Request,
+  signal: AbortSignal,
+  flushes: Map<string, Promise<Gap[]>> = new Map(),
+): Promise<SyncOutcome> {
+  const { volume } = backup.file;
+  const before = await flushes.getOrInsertComputed(
+    volume,
+    () => retryEviction(vaults, volume).then(() => vaults.host.flush(volume, signal)),
+  );
+  let hadChanges = true;
+  try {
+    const store = await backup.replica();
+    const heads = store?.index.heads();
+    hadChanges = await backup.lacksChanges();
+    const { incidents, gaps } = await unlessBlocked(store, backup.sync(request));
+    // A thin folder fetches the vault's new files only now, and the user may unplug the vault next.
+    const hasNews = store?.thin.isOn && store.index.heads() !== heads;
+    const folders = hasNews && before.length === 0 ? await vaults.host.flush(volume, signal) : before;
+    const unfinished = await unfinishedWarnings(vaults.host, volume);
+    return { incidents: [...incidents, ...unfinished], gaps: [...folders, ...gaps] };
+  } catch (thrown) {
+    return { incidents: [], gaps: before, trouble: backupFailureOf(thrown), hadChanges };
+  }
 }
 
 /** An update waits for the volume's Worker, which the vault's watchdog does not see. It goes on after the command has failed. */

@@ -8,6 +8,8 @@ const SCRUB_PROGRESS = z.object({
   readMs: z.number().min(0).max(8e15).optional(),
   /** The pass under way, and the last object that it has read. */
   pass: z.object({ beganMs: z.number(), after: z.string().regex(/^[0-9a-f]{0,32}$/) }).optional(),
+  /** An object that the vault does not give out. The pass waits until it does. */
+  refused: z.object({ object: z.string(), reason: z.string() }).optional(),
 });
 
 /** How far this node has read a vault's objects back. */
