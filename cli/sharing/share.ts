@@ -55,7 +55,10 @@ export function define(command: Command): void {
     .option("--no-read-only", "the others can change it again")
     .addOption(requireOption("only with nodes that attest at this level"))
     .option("--no-require", "require no attestation any more")
-    .option("--with-history", "a guest in --with may read deleted and ignored files")
+    .option(
+      "--with-history",
+      "a guest in --with may read deleted and ignored files, and any node those that a backup includes",
+    )
     .addOption(
       new Option("--owner <node>", "hand a shared volume over to this node").conflicts([
         "with",

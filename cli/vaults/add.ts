@@ -65,8 +65,8 @@ The first vault of a node prints a paper key, and later ones use the same. The c
 ^C a running node goes on with it. From then on the node stores each change within seconds. The other nodes that have a
 shared volume use a vault node by themselves.
 A folder that is not synced yet gets a new volume, which is shared with nobody. No other machine can change it or its backup,
-and deletions need no confirmation. It may contain synced folders, whose ignore rules hold for the backup too, unless you
-name them with --include-ignored. The exclusions are kept in lux9.yaml.
+and deletions need no confirmation. It may contain synced folders. If their ignore rules keep files out, the command asks whether
+to back those up. In a script, a new backup includes them, unless it is shared or two-way. The exclusions are kept in lux9.yaml.
 With --take-over and --key, the folder continues the vault's backup of the same name, and none of its files is changed. If it
 lacks many files or looks like an older copy, the node waits for lux9 folder confirm or lux9 folder revert. The machine
 that made the backup stops writing to this vault.

@@ -7,7 +7,9 @@ import { backupNameOf } from "../../services/jobs/folders/volume_name.ts";
 import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
 import { homeOf } from "../base/home.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { realFolder } from "../../servers/host/mounts/mount_table.ts";
+import { readMounts, realFolder } from "../../servers/host/mounts/mount_table.ts";
+import { spellingsOf } from "../../services/folders/spellings.ts";
+import { realPathBeside } from "../../services/folders/real_path.ts";
 import { note, visible, warn } from "../base/output.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
 import type { ConnectOptions } from "../base/connect.ts";
@@ -40,11 +42,17 @@ export async function volumeOfFolder(
   const path = known.some(({ folder }) => folder === resolvePath(given))
     ? resolvePath(given)
     : realFolder(given);
-  const above = known.filter(({ folder }) => isWithin(path, folder))
+  const spellings = spellingsOf(path, readMounts());
+  const above = known.map((one) => ({
+    ...one,
+    folder: one.folder === path ? path : realPathBeside(one.folder, path),
+  }))
+    .filter(({ folder }) => spellings.some((spelling) => isWithin(spelling, folder)))
     .sort((a, b) => b.folder.length - a.folder.length);
   const found = above.find(({ hasVault }) => hasVault) ?? above.at(0);
-  if (mayBeVault) return found?.folder === path && found.hasVault ? found.volume : given;
-  if (found && (found.folder === path || verb === "sync")) return found.volume;
+  const isWhole = found !== undefined && spellings.includes(found.folder);
+  if (mayBeVault) return isWhole && found.hasVault ? found.volume : given;
+  if (found && (isWhole || verb === "sync")) return found.volume;
   if (found) {
     const part = verb === "restore" ? ", and choose a part of it with --path" : "";
     throw new Exit("failed", visible(`${path} is only a part of ${found.folder}: name that folder${part}`));

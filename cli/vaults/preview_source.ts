@@ -14,6 +14,7 @@ import {
   knownOf,
   type SourceOptions,
 } from "../../services/jobs/vaults/find_source.ts";
+import { decideIgnored } from "../../services/jobs/vaults/decide_ignored.ts";
 import { linksOutsideTexts } from "../../services/jobs/vaults/report_source.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import type { BackupOptions } from "../../services/jobs/vaults/back_up.ts";
@@ -29,7 +30,8 @@ export async function previewSource(
 ): Promise<void> {
   const { path } = vaultArgument(vault);
   const known = await knownAt(what, options);
-  const { named, isNew } = findSource(TERMINAL, what, path, options, known);
+  const source = findSource(TERMINAL, what, path, options, known);
+  const { named, isNew } = decideIgnored(TERMINAL, source, options, known);
   if (named === undefined) throw new Exit("usage", "--dry-run is for --new-key, or for a folder");
   const { folder, survey } = named;
   // Only the node can tell a folder's name without a slash from that of a member.

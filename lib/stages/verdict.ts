@@ -12,6 +12,7 @@ export interface StandingProblem {
   readonly kind:
     | "skipped-mount"
     | "linked-folder"
+    | "inner-rules"
     | "redirected-path"
     | "unconfirmed"
     | "missed-exclusion"

@@ -1,5 +1,7 @@
 import { addExclusions } from "../../lib/backup_exclusions.ts";
 import { ignoreErrno, isWithin, reasonOf } from "../../os/mod.ts";
+import { readMounts } from "../../servers/host/mounts/mount_table.ts";
+import { spellingsOf } from "./spellings.ts";
 import type { Declared } from "./nested_folders.ts";
 import {
   forgetFormerExclusions,
@@ -70,8 +72,11 @@ export class BackupFolders {
   /** How vaults cover the folder `own`, by itself or by one of the `declared` backup folders around it. */
   async coverageOf({ entry: own, real }: Declared, declared: readonly Declared[]): Promise<Coverage> {
     const { vaults } = this.#options;
+    const spellings = spellingsOf(real, declared.length > 1 ? readMounts() : []);
     const around = declared
-      .filter((other) => other.entry !== own && other.entry.backup && isWithin(real, other.real))
+      .filter((other) =>
+        other.entry !== own && other.entry.backup && spellings.some((path) => isWithin(path, other.real))
+      )
       .map(({ entry }) => entry);
     const coverage = {
       isBackedUp: false,

@@ -1,9 +1,12 @@
 /** Judges a synced folder. The status, notifications and `lux9 vault sync` all present this result. */
+import { dirname } from "node:path";
 import { folderGap, type Gap, STALL_MS, type StandingProblem, type Verdict } from "../../lib/stages/mod.ts";
 import { escapeGlob } from "../../lib/text/glob.ts";
 import { commandOf } from "../../lib/text/lux9_command.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
+import { isWithin } from "../../os/mod.ts";
 import type { FolderRow } from "./settings.ts";
+import { ignoredByInnerText } from "./texts/ignored_by_inner_text.ts";
 
 export type FolderState =
   | { readonly kind: "unknown"; readonly reason: string }
@@ -76,6 +79,15 @@ export function folderProblems(row: FolderRow): StandingProblem[] {
       failsSync: true,
     });
   }
+  for (const names of row.ignoredByInner ?? []) {
+    const { text, command } = ignoredByInnerText(folder, "VAULT", names);
+    problems.push({
+      kind: "inner-rules",
+      text: `${text}. Leave them out with --exclude, or include them with ${command}`,
+      command,
+      failsSync: true,
+    });
+  }
   if (missedExclusions) {
     const paths = missedExclusions.map((pattern) => folder + pattern);
     const options = paths.map((path) => `--exclude ${shellWord(path)}`).join(" ");
@@ -99,9 +111,19 @@ function linkProblem(folder: string, links: NonNullable<FolderRow["linkedFolders
   const rules = shown.map(({ path }) => `/${escapeGlob(path)}`).join(", ");
   return {
     kind: "linked-folder",
-    text: `has symlinks to folders that have no backup: ${names}${more}. Back up each of those folders. ` +
+    text:
+      `has symlinks to files or folders that have no backup: ${names}${more}. Back up the folders that hold them. ` +
       `Or to accept that, add to ${folder}/.lux9ignore a line for each: ${rules}`,
-    command: commandOf("vault", "add", links[0].target, "VAULT"),
+    command: commandOf("vault", "add", folderToBackUp(folder, links), "VAULT"),
     failsSync: true,
   };
+}
+
+/** Linked dotfiles lead into many directories of one checkout. A directory such as /mnt, or one around `folder`, would be too much. */
+function folderToBackUp(folder: string, links: NonNullable<FolderRow["linkedFolders"]>): string {
+  const [first, ...others] = links.map(({ target, isFile }) => isFile ? dirname(target) : target);
+  for (let dir = first; dir.lastIndexOf("/") > 0 && !isWithin(folder, dir); dir = dirname(dir)) {
+    if (others.every((other) => isWithin(other, dir))) return dir;
+  }
+  return first;
 }

@@ -1,5 +1,7 @@
 import { relative } from "node:path";
 import { isWithin } from "../../os/mod.ts";
+import { readMounts } from "../../servers/host/mounts/mount_table.ts";
+import { spellingIn } from "./spellings.ts";
 import { SHOWN_NAMES_MAX } from "./sync/pending/ignored_below.ts";
 import type { FolderRow } from "./settings.ts";
 import type { IgnoredNames } from "./sync/mod.ts";
@@ -17,7 +19,9 @@ export function groupIgnored(
   synced: readonly string[],
 ): Pick<FolderRow, "ignored" | "ignoredByInner"> {
   // Of nested folders, the outermost one stands for all.
-  const inner = synced.filter((one) => one !== top && isWithin(one, top)).sort();
+  const mounts = ignored.length > 0 && synced.length > 0 ? readMounts() : [];
+  const inner = synced.flatMap((one) => spellingIn(top, one, mounts) ?? []).filter((one) => one !== top)
+    .sort();
   const groups = Map.groupBy(ignored, ({ dir }) => inner.find((one) => isWithin(`${top}/${dir}`, one)));
   const own = groups.get(undefined);
   const byInner = [...groups].flatMap(([folder, all]) =>

@@ -1,4 +1,6 @@
 import { isWithin } from "../../os/mod.ts";
+import { readMounts } from "../../servers/host/mounts/mount_table.ts";
+import { spellingsOf } from "./spellings.ts";
 import { type FolderHost, foldersInVolume, volumeAt } from "./namespace_access.ts";
 import type { FolderEntry } from "./settings.ts";
 
@@ -26,14 +28,18 @@ export async function nestedFolders(
   const backups = declared.filter(({ entry }) => entry.backup && entry.direction !== "receive-only")
     .sort((a, b) => b.real.length - a.real.length);
   const found: NestedFolder[] = [];
+  const mounts = backups.length > 0 && declared.length > 1 ? readMounts() : [];
   for (const inner of declared) {
-    for (const { entry, real } of backups.filter((one) => one !== inner && isWithin(inner.real, one.real))) {
+    const spellings = spellingsOf(inner.real, mounts);
+    for (const { entry, real } of backups.filter((one) => one !== inner)) {
+      const inside = spellings.find((path) => isWithin(path, real));
+      if (inside === undefined) continue;
       const outerVolume = await volumeAt(host, entry.path);
       if (outerVolume === undefined || !hasVault(outerVolume)) continue;
       const [own] = await foldersInVolume(host, volume, [inner.entry]);
       const [outer] = own ? await foldersInVolume(host, outerVolume, [entry]) : [];
       if (outer === undefined) continue;
-      const top = outer.path + inner.real.slice(real.length);
+      const top = outer.path + inside.slice(real.length);
       found.push({
         folder: own.folder,
         top: own.path,

@@ -352,7 +352,7 @@ export class NodeFolders {
       [...this.#declared.values()].map(async ({ entry, real, running, monitor, failure }) => {
         await monitor?.noticeMounts();
         const { folder, path, direction = "both", thin, backup } = entry;
-        const { ignoredBelow = [], outsideLinks = [], ...status } = await running?.status() ??
+        const { ignoredBelow = [], outsideLinks, ...status } = await running?.status() ??
           idleStatus(failure === undefined ? "paused" : "failing", failure);
         const isStalled = status.state !== "failing" && await monitor?.isStalled();
         const missed = await missedExclusions(this.#options, entry);
@@ -365,7 +365,9 @@ export class NodeFolders {
           ...status,
           ...groupIgnored(real, ignoredBelow, backup ? synced : []),
           ...missed.length > 0 && { missedExclusions: missed },
-          ...await linkGaps(this.#options, { entry, real }, outsideLinks, [...this.#declared.values()]),
+          ...await linkGaps(this.#options, { entry, real }, { ...status, outsideLinks }, [
+            ...this.#declared.values(),
+          ]),
           ...isStalled && { isStalled },
         };
       }),

@@ -52,8 +52,10 @@ export type FolderRow =
     readonly ignoredByInner?: readonly IgnoredNames[];
     /** Of a backup folder: the exclusions whose brackets keep them from matching the path that they spell out. */
     readonly missedExclusions?: readonly string[];
-    /** Of a folder with a vault: its symlinks to the user's directories that no backup has. */
+    /** Of a folder with a vault: its symlinks to the user's files and directories that no backup has. */
     readonly linkedFolders?: readonly OutsideLink[];
+    /** Of a folder with a vault: how many of its `problems` are mounts that are empty, caches, or backed up by themselves. */
+    readonly harmlessMounts?: number;
     /** The absolute paths by which the user has named it, and that now lead to a directory that no backup has. */
     readonly redirectedPaths?: readonly OutsideLink[];
     /** It has changes to pass on, and has made no progress for as long as a wait allows. */

@@ -8,7 +8,8 @@ import { isTemporary } from "./sync/disk/replacer.ts";
 import { childOf, split } from "./sync/entry.ts";
 import { CACHE_TAG, Exclusions, rulesOfPatterns } from "./sync/ignore/exclusions.ts";
 import { IGNORE_FILE, type IgnoreRules } from "./sync/ignore/ignore_rules.ts";
-import { rulesIn, syncthingRulesIn } from "./sync/ignore/rule_files.ts";
+import { isWorthBackup } from "./sync/ignore/is_worth_backup.ts";
+import { rulesIn, ruleTextsIn, syncthingRulesIn } from "./sync/ignore/rule_files.ts";
 import type { SyncthingRules } from "./sync/ignore/syncthing_rules.ts";
 import type { BackupSettings, Entry } from "./sync/types.ts";
 
@@ -37,6 +38,10 @@ interface SurveyOptions {
   readonly only?: string;
   /** Also finds the files that cannot be read. */
   readonly opensFiles?: boolean;
+  /** Gets the text of each ignore file, after those of the directories above it. */
+  onRules?(dir: string, text: string): void;
+  /** Gets each name that is worth a backup, and the directory whose ignore file keeps it out. */
+  onIgnored?(path: string, dir: string): void;
 }
 
 interface Rules {
@@ -45,7 +50,8 @@ interface Rules {
 }
 
 /** Counts what a folder would send, and names what it would leave out. It blocks, so it is only for commands. */
-export function surveyFolder(folder: string, { home, backup, only = "", opensFiles }: SurveyOptions): Survey {
+export function surveyFolder(folder: string, options: SurveyOptions): Survey {
+  const { home, backup, only = "", opensFiles, onRules, onIgnored } = options;
   using disk = new Disk(folder);
   const exclusions = new Exclusions(backup);
   const shares = otherShares(readMounts(), folder);
@@ -72,7 +78,13 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
   function reasonToSkip(path: string, entry: Entry, { own, syncthing }: Rules): string | undefined {
     if (`${folder}/${path}` === privatePath) return "the node's own data";
     if (matches(exclusions.patterns, path, entry)) return "excluded";
-    if (matches(own, path, entry)) return `ignored by ${IGNORE_FILE}`;
+    if (matches(own, path, entry)) {
+      const isDirectory = entry.kind === "directory" || entry.kind === "mount";
+      if (onIgnored && isWorthBackup(disk, path, entry)) {
+        onIgnored(path, own!.directoryIgnoring(path, isDirectory));
+      }
+      return `ignored by ${IGNORE_FILE}`;
+    }
     if (entry.kind === "mount") return "another file system";
     if (entry.kind === "special") return "socket, fifo or device";
     return syncthing.some((rules) => rules.excludes(path)) ? "ignored by Syncthing's rules" : undefined;
@@ -88,6 +100,7 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
       own: rulesIn(disk, dir, names, above.own, exclusions),
       syncthing: [...above.syncthing, ...syncthingRulesIn(disk, dir, names)],
     };
+    for (const text of onRules ? ruleTextsIn(disk, dir, names) : []) onRules!(dir, text);
     const isCache = exclusions.isCache(disk, dir);
     if (isCache) survey.leftOut.push({ path: dir || ".", reason: "cache" });
     for (const name of isCache ? [CACHE_TAG] : [...names].sort()) {

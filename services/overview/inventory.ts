@@ -120,7 +120,7 @@ function folderBackup(row: FolderRow, facts: Facts, { folders, evidence: sound }
   if (row.ignoredByInner?.length) except.push("ignored-files");
   // A backup around the folder reads the disk itself.
   if (!nested && keptBackCount(row) > 0) except.push("unsent-changes");
-  if (row.problems.count > 0 || row.linkedFolders) except.push("skipped-files");
+  if (row.problems.count > (row.harmlessMounts ?? 0) || row.linkedFolders) except.push("skipped-files");
   return withExceptions(stored, except);
 }
 

@@ -110,7 +110,7 @@ function verdictOf(
     return single.length === 0
       ? verdict
       : `${verdict}${count > single.length ? ". Among them" : ""}: ${namesOf(single)} ${
-        single.length === 1 ? "is" : "are"
+        single.length === 1 && single[0].data !== "ignored-files" ? "is" : "are"
       } not backed up`;
   }
   // A node that is away may have changes of its own.

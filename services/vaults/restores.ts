@@ -329,7 +329,11 @@ export class Restores {
         ...boundedWork && { isOnDemand: true },
       };
       return runJob("restore", job, {
-        store: retryingReader(backup?.refusals.watch(store) ?? store, signal, (reason) => this.outage = reason),
+        store: retryingReader(
+          backup?.refusals.watch(store) ?? store,
+          signal,
+          (reason) => this.outage = reason,
+        ),
         signal,
         spare: this.host.spare,
         onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes,

@@ -99,7 +99,7 @@ Deno.test("vault commands in a home whose node is stopped", (t) =>
     const home = ["--home", `${top}/home`];
     const add = async (...words: string[]): Promise<string | undefined> =>
       JSON.parse(await ok("vault", "add", ...words, "--json", ...home)).paperKey;
-    const check = () => lux9("vault", "check", "papers", `${top}/usb`, "--key", `${top}/key`, ...home);
+    const check = (at = home) => lux9("vault", "check", "papers", `${top}/usb`, "--key", `${top}/key`, ...at);
     await Deno.mkdir(`${top}/papers`);
     for (let i = 0; i < 25; i++) await Deno.writeFile(`${top}/papers/scan${i}`, randomBytes(10_000));
     await add(`${top}/papers`, `${top}/usb`);
@@ -139,7 +139,8 @@ Deno.test("vault commands in a home whose node is stopped", (t) =>
 
     await t.step("check names every file that the vault lacks", async () => {
       rmSync(globSync(`${top}/usb/**`).find((path) => statSync(path).size > 250_000)!);
-      const { out, err } = await check();
+      // The vault's own node would store the files again first.
+      const { out, err } = await check(["--home", `${top}/stranger`]);
       assert.match(out, /vault sync --heal/);
       assert.equal(err.match(/ lacks \S*scan\d+$/gm)?.length, 25, err);
     });

@@ -8,6 +8,8 @@ export interface Mounted {
   /** `major:minor` of the file system. */
   readonly device: string;
   readonly path: string;
+  /** The directory of the file system that it shows. */
+  readonly root: string;
   /** As `ext4`, `fuse` or `9p`. */
   readonly type: string;
   readonly source: string;
@@ -37,9 +39,10 @@ export function parseMountinfo(table: Uint8Array): Mounted[] {
   }
   return text.split("\n").flatMap((line) => {
     const [before, after] = line.split(" - ");
-    const [id, , device, , path] = before.split(" ");
+    const [id, , device, root, path] = before.split(" ");
     const [type, source] = after?.split(" ") ?? [];
-    return path && type ? [{ id, device, path: unescape(path), type, source: unescape(source ?? "") }] : [];
+    if (!path || !type) return [];
+    return [{ id, device, path: unescape(path), root: unescape(root), type, source: unescape(source ?? "") }];
   });
 }
 

@@ -56,10 +56,12 @@ Deno.test("a mount of the node's own tree is found by a name that comes back, an
   await f.server.getattr(f.root, undefined, owner);
 
   const held = f.walk("own");
-  await table.set(["/", "ext4"], [f.at("own"), "fuse"], [f.at("other"), "fuse.sshfs"], [
-    "/elsewhere",
-    "fuse",
-  ]);
+  await table.set(
+    ["/", "ext4"],
+    [f.at("own"), "fuse"],
+    [f.at("other"), "fuse.sshfs"],
+    ["/elsewhere", "fuse"],
+  );
   const later = f.server.walk(f.root, "own", owner);
   assert.ok(later instanceof Promise);
   await assert.rejects(later, { code: "EBUSY" });
@@ -153,8 +155,22 @@ Deno.test("parseMountinfo reads the kernel's table, and a MountWatch is quiet wh
     "36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw\n" +
       "61 36 0:52 / /a\\040b rw shared:1 master:2 - fuse.sshfs me@host:\\011 rw,user_id=0\nbroken\n",
   ));
-  assert.deepEqual(one, { id: "36", device: "98:0", path: "/mnt2", type: "ext3", source: "/dev/root" });
-  assert.deepEqual(two, { id: "61", device: "0:52", path: "/a b", type: "fuse.sshfs", source: "me@host:\t" });
+  assert.deepEqual(one, {
+    id: "36",
+    device: "98:0",
+    path: "/mnt2",
+    root: "/mnt1",
+    type: "ext3",
+    source: "/dev/root",
+  });
+  assert.deepEqual(two, {
+    id: "61",
+    device: "0:52",
+    path: "/a b",
+    root: "/",
+    type: "fuse.sshfs",
+    source: "me@host:\t",
+  });
   using watch = new MountWatch();
   assert.ok(watch.read().some(({ path }) => path === "/proc"));
   watch.hasChanged();

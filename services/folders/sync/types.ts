@@ -97,7 +97,7 @@ export interface FolderStatus {
   readonly failures: number;
   /** Mount points and Btrfs subvolumes in the folder that no ignore rule covers. Their files are not synced. */
   readonly skippedMounts?: readonly string[];
-  /** The symlinks to the user's directories outside the folder, the upper ones first. */
+  /** The symlinks to the user's files and directories outside the folder, the upper ones first. */
   readonly outsideLinks?: readonly OutsideLink[];
   /** How many of `problems` the next confirmation would release. `reason` then says what it would do. */
   readonly unconfirmed?: number;
@@ -123,10 +123,11 @@ export interface FolderStatus {
   readonly canRefill?: boolean;
 }
 
-/** A symlink, and the real path of the directory to which it leads. */
+/** A symlink, and the real path of the directory or file to which it leads. */
 export interface OutsideLink {
   readonly path: string;
   readonly target: string;
+  readonly isFile?: boolean;
 }
 
 /** A version that the folder had before an incoming one. */

@@ -1,6 +1,6 @@
 import { Errno, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
 import { order, reasonOnPath } from "../../../faces/client/control/mod.ts";
-import { Exit } from "../../../os/mod.ts";
+import { Exit, ignoreErrno } from "../../../os/mod.ts";
 import type { MeshStatus } from "../../mesh/mod.ts";
 
 const IN_NO_MESH =
@@ -13,6 +13,13 @@ export async function orderMesh(tree: Tree, words: readonly string[]): Promise<v
 
 export async function meshStatusOf(tree: Tree): Promise<MeshStatus> {
   return JSON.parse(await readMesh(tree, "status.json"));
+}
+
+/** The local names of the shared volumes that this node has. A node without a mesh has none. */
+export async function sharedVolumesOf(tree: Tree): Promise<string[]> {
+  const text = await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json"));
+  const { volumes = [] }: Partial<MeshStatus> = JSON.parse(text ?? "{}");
+  return volumes.flatMap(({ here }) => here?.name ?? []);
 }
 
 /** A file of `/mesh`, as text. */

@@ -1,18 +1,19 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
-import { Exit, statIfThere } from "../../../os/mod.ts";
+import { Exit, isWithin, statIfThere } from "../../../os/mod.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import { foldersOf, unmountAndDelete } from "../folders/folder_files.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
-import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { meshStatusOf, sharedVolumesOf } from "../mesh/order_mesh.ts";
 import { orderTerms } from "../mesh/order_terms.ts";
 import { confirmHistory } from "./confirm_history.ts";
+import { confirmIgnored } from "./confirm_ignored.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import type { MeshStatus } from "../../mesh/mod.ts";
 import { announceLosses } from "../announce_losses.ts";
 import { freeVolumeName } from "../folders/default_place.ts";
-import { formerSyncOf } from "../folders/removed_folders.ts";
+import { formerSyncOf, removedFolders } from "../folders/removed_folders.ts";
 import { newVolumeNameOf } from "../folders/volume_name.ts";
 import { findMember } from "../../../lib/text/mesh_names.ts";
 import type { PlainCopyOption } from "../folders/check_plain_copy.ts";
@@ -29,7 +30,7 @@ export interface ShareOptions extends PlainCopyOption {
   with?: string;
   readOnly?: boolean;
   require?: string | false;
-  /** A guest may get deleted and ignored files. */
+  /** A guest may get deleted and ignored files, and any node the ignored files that a backup includes. */
   withHistory?: boolean;
   as?: string;
   sync?: boolean;
@@ -85,7 +86,7 @@ export async function shareSynced(
     }
     await checkName(tree, name, folder, "--sync", ui.hasForms);
   }
-  if (own) await confirmNewGuests(ui, tree, name, options);
+  if (own) await confirmReaders(ui, tree, name, options);
   const direction = options.sendOnly ? "send-only" : before?.direction ?? "both";
   const thin = await checkFolder(
     ui,
@@ -174,7 +175,7 @@ export async function shareVolume(
   const earlier = await meshStatusOf(tree);
   const nodes = listOf(options.with, earlier.members);
   const before = earlier.volumes.find(({ here }) => here?.name === name);
-  await confirmNewGuests(ui, tree, name, options);
+  await confirmReaders(ui, tree, name, options);
   const limits = [...nodes ? [`with=${nodes.join()}`] : [], ...require ? [`require=${require}`] : []];
   if (before && limits.length > 0) {
     await announceLosses(ui, tree, { kind: "mesh", words: ["share", name, ...limits] });
@@ -210,6 +211,19 @@ export function termsText({ with: nodes, isReadOnly, require }: Partial<VolumeSt
   return whom + (isReadOnly ? " (read-only)" : "") + (require ? `, while they attest as ${require}` : "");
 }
 
+async function confirmReaders(ui: FrontEnd, tree: Tree, name: string, options: ShareOptions): Promise<void> {
+  if (options.withHistory) return;
+  // A removed folder has left its files in the volume.
+  const folders = [...await foldersOf(tree), ...(await removedFolders(tree)).map(({ entry }) => entry)];
+  const including = folders.filter(({ backup }) => backup?.includeIgnored);
+  if (including.length > 0 && !(await sharedVolumesOf(tree)).includes(name)) {
+    const at = (await volumesOf(tree)).find((one) => one.name === name)?.at ?? [];
+    const own = including.filter(({ path }) => at.some((place) => isWithin(path, place)));
+    confirmIgnored(ui, own, "to accept that, pass --with-history");
+  }
+  await confirmNewGuests(ui, tree, name, options);
+}
+
 /** A guest shows its volume only while it has access to it. */
 async function confirmNewGuests(
   ui: FrontEnd,
@@ -217,7 +231,7 @@ async function confirmNewGuests(
   name: string,
   options: ShareOptions,
 ): Promise<void> {
-  if (options.withHistory || options.with === undefined) return;
+  if (options.with === undefined) return;
   const named = options.with.split(",");
   const { members } = await meshStatusOf(tree);
   if (!members.some((one) => one.role === "guest" && one.only === undefined && named.includes(one.name))) {

@@ -10,6 +10,7 @@ import { checkSpace } from "../folders/check_space.ts";
 import { typedPath } from "../folders/typed_path.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { addWithSource } from "./add_with_source.ts";
+import { decideIgnored } from "./decide_ignored.ts";
 import {
   findSource,
   knownOf,
@@ -75,7 +76,8 @@ export async function backUp(
   const inherited = volume === undefined
     ? earlier?.exclusions
     : await recordedExclusions(ui, tree, volume, where);
-  const found = findSource(ui, backup.what, vault.path, { ...options, inherited }, known);
+  const named = findSource(ui, backup.what, vault.path, { ...options, inherited }, known);
+  const found = decideIgnored(ui, named, options, known);
   if (earlier) {
     const source = await restoreEarlierBackup(ui, tree, found, earlier, where, options);
     const plan = await planVault(ui, tree, source, where, options);

@@ -25,14 +25,19 @@ export async function checkVault(
   const byVolume = rows.some(({ ownVolume }) => ownVolume) ? await folderProblemsOf(tree) : undefined;
   return rows.map((row) => {
     const lacking = byVolume?.get(row.ownVolume)?.filter(({ failsSync }) => failsSync) ?? [];
-    return { ...row, problems: [...row.problems, ...lacking.map(({ folder, text }) => `folder ${folder}: ${text}`)] };
+    return {
+      ...row,
+      problems: [...row.problems, ...lacking.map(({ folder, text }) => `folder ${folder}: ${text}`)],
+    };
   });
 }
 
 /** `repairAdvice` is for a damaged vault. */
 export function checkVerdict({ problems, isIntact }: RestoreRow, repairAdvice: string): string {
   if (problems.length === 0) return "can be restored";
-  return isIntact ? "is intact, but is not the whole backup that you asked for" : `has problems\n${repairAdvice}`;
+  return isIntact
+    ? "is intact, but is not the whole backup that you asked for"
+    : `has problems\n${repairAdvice}`;
 }
 
 /** Prints the results of a restore or a check. Exits with 1 if any volume has a problem. */

@@ -15,10 +15,12 @@ import { FOLDER_ENTRY, type FolderEntry } from "../../folders/settings.ts";
 import { type Survey, surveyFolder } from "../../folders/survey_folder.ts";
 import { localHomeOf } from "../../space/copy_space.ts";
 import { vaultsOf } from "./client.ts";
+import { sharedVolumesOf } from "../mesh/order_mesh.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { formerSyncOf, type RemovedFolder } from "../folders/removed_folders.ts";
 import { backupNameOf } from "../folders/volume_name.ts";
 import { readMounts, realFolder } from "../../../servers/host/mounts/mount_table.ts";
+import { spellingIn, spellingsOf } from "../../folders/spellings.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { escapeGlob } from "../../../lib/text/glob.ts";
@@ -47,6 +49,8 @@ export interface Known {
   readonly home: string | undefined;
   readonly folders: readonly FolderEntry[];
   readonly volumes: readonly VolumeStatus[];
+  /** The names of the volumes that the mesh shares. */
+  readonly shared?: readonly string[];
   readonly vaults?: readonly {
     readonly volume: string;
     readonly vault: string;
@@ -81,7 +85,7 @@ export function findSource(
   const isDirectory = namesDirectory(what);
   if (meansVolume(what, known)) return volumeSource(ui, what, vault, isDirectory, options, known);
   if (!isDirectory) throw failure(`${what} is not a folder: name one, or a volume without a slash`);
-  const folder = realFolder(what);
+  const folder = knownSpelling(what, known);
   const synced = syncedFolderOf(folder, known);
   const source = synced
     ? syncedSource(ui, synced, options, known)
@@ -111,15 +115,37 @@ export function findSource(
 /** The volume that `what` names, or that the synced folder of that name fills. */
 export function knownVolumeOf(what: string, known: Known): string | undefined {
   if (meansVolume(what, known)) return what;
-  const synced = namesDirectory(what) ? syncedFolderOf(realFolder(what), known) : undefined;
+  const synced = namesDirectory(what) ? syncedFolderOf(knownSpelling(what, known), known) : undefined;
   return synced && inVolume(known.volumes, synced.path).volume.name;
 }
 
 /** The real path of `what`, if `findSource` would make a new backup folder of it. */
 export function unsyncedFolder(what: string, known: Known): string | undefined {
   if (meansVolume(what, known) || !namesDirectory(what)) return undefined;
-  const folder = realFolder(what);
+  const folder = knownSpelling(what, known);
   return syncedFolderOf(folder, known) || lostFolderOf(folder, undefined, known) ? undefined : folder;
+}
+
+/** The source with other settings for the backup folder `entry`. */
+export function withSettings(
+  source: Source,
+  { folder, path, direction }: FolderEntry,
+  backup: FolderEntry["backup"],
+  { dryRun }: SourceOptions,
+  known: Known,
+): Source {
+  const entry = checked({ folder, path, direction, thin: source.entry?.thin, backup });
+  checkVaultsStayOut(entry, source.volume, undefined, known);
+  if (source.named === undefined) return { ...source, entry };
+  const survey = surveyFolder(realFolder(folder), { home: known.home, backup, opensFiles: dryRun });
+  const { unmatchedPatterns } = source.named.survey;
+  return { ...source, entry, named: { ...source.named, survey: { ...survey, unmatchedPatterns } } };
+}
+
+/** The real path of a folder. If a bind mount shows it at several, this is the one by which the node syncs it. */
+function knownSpelling(what: string, known: Known): string {
+  const spellings = spellingsOf(realFolder(what), readMounts());
+  return spellings.find((path) => syncedFolderOf(path, known)) ?? spellings[0];
 }
 
 function namesDirectory(what: string): boolean {
@@ -353,8 +379,8 @@ function backupSettings(
 /** The path from the top of the folder to a directory that `--include-ignored` names. */
 function directoryIn(folder: string, path: string): string {
   const top = realFolder(folder);
-  const real = realFolder(withUserFolder(path));
-  if (statIfThere(real)?.isDirectory && real !== top && isWithin(real, top)) return relative(top, real);
+  const real = spellingIn(top, realFolder(withUserFolder(path)), readMounts());
+  if (real !== undefined && real !== top && statIfThere(real)?.isDirectory) return relative(top, real);
   throw new Exit(
     "usage",
     visible(
@@ -368,11 +394,12 @@ function patternIn(folder: string, pattern: string): string {
   if (!/^(~|\.\.?)?\//.test(pattern)) return pattern;
   const path = resolve(withUserFolder(pattern));
   const names = path.split("/");
+  const spellings = spellingsOf(realFolder(folder), readMounts());
   // The path may reach the folder through a symlink, and its rest may have wildcards.
   for (let end = 2; end < names.length; end++) {
     const above = names.slice(0, end).join("/");
     const real = ignoreErrnoSync(["ENOENT", "ENOTDIR", "EACCES"], () => Deno.realPathSync(above));
-    if (real !== realFolder(folder)) continue;
+    if (real === undefined || !spellings.includes(real)) continue;
     return escapeExisting(real, names.slice(end)) + (pattern.endsWith("/") ? "/" : "");
   }
   if (pattern.startsWith("/")) return pattern;
@@ -434,9 +461,11 @@ function failure(text: string): Exit {
 export async function knownOf(tree: Tree, what?: string): Promise<Known> {
   // Its refusal says best why somebody may not use vaults.
   const { vaults } = await vaultsOf(tree);
+  const folders = await foldersOf(tree);
   return {
     home: await localHomeOf(tree),
-    folders: await foldersOf(tree),
+    folders,
+    shared: folders.some(({ backup }) => backup) ? await sharedVolumesOf(tree) : [],
     volumes: await volumesOf(tree),
     vaults,
     former: what !== undefined && namesDirectory(what)

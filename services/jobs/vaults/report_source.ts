@@ -46,6 +46,12 @@ export async function reportSource(
   const { count, first } = row.problems;
   printLeftOut(ui, [...survey.leftOut, ...first.filter(({ path }) => !surveyed.has(path))]);
   if (count > first.length) ui.print(`Not covered: ${count - first.length} more names with problems`);
+  const files = row.linkedFolders?.filter(({ isFile }) => isFile) ?? [];
+  const linkedFiles = files.map(({ path, target }) => ({
+    path: `${path} -> ${target}`,
+    reason: "only the symlink is stored",
+  }));
+  printLeftOut(ui, linkedFiles);
   for (const text of linksOutsideTexts(survey)) ui.print(visible(`Not covered: ${text}`));
 }
 

@@ -15,11 +15,15 @@ export async function syncVaults(
 ): Promise<Synced[]> {
   const rows = await askVaults<Synced[]>(ui, tree, { do: "sync", ...request });
   const byVolume = await folderProblemsOf(tree);
-  return rows.map((row) => byVolume.has(row.volume) ? { ...row, folderProblems: byVolume.get(row.volume) } : row);
+  return rows.map((row) =>
+    byVolume.has(row.volume) ? { ...row, folderProblems: byVolume.get(row.volume) } : row
+  );
 }
 
 /** The standing problems of the folders that send, by the names of their volumes. */
-export async function folderProblemsOf(tree: Tree): Promise<Map<string | undefined, Synced["folderProblems"]>> {
+export async function folderProblemsOf(
+  tree: Tree,
+): Promise<Map<string | undefined, Synced["folderProblems"]>> {
   const sending = (await foldersOf(tree)).filter(({ direction }) => direction !== "receive-only");
   const problems = sending.flatMap((row) => folderProblems(row).map((problem) => ({ problem, row })));
   const byVolume = new Map<string, NonNullable<Synced["folderProblems"]>[number][]>();

@@ -13,8 +13,8 @@ import type { Verdicts } from "../verdicts.ts";
 const NAMED_MAX = 10;
 
 /**
- * Names the data of the inventory that no vault of this node has. Only a lost folder and a volume's single copy are alarms,
- * the latter unless its finding is muted.
+ * Names the data of the inventory that no vault of this node has. Only a lost folder, files that another folder's rules keep
+ * out, and a volume's single copy are alarms, the last unless its finding is muted.
  */
 export function backupLines(facts: Facts, items: readonly Item[], verdicts: Verdicts): Line[] {
   const { folders = [], unmounted = [] } = facts;
@@ -161,7 +161,7 @@ function ignoredLines(
     return {
       kind: "backup",
       name: `ignored files in ${folder}/${names.dir}`,
-      level: "ok",
+      level: "attention",
       data: "ignored-files",
       text: `not backed up: ${text}. Leave them out with --exclude, or include them with this command`,
       command,

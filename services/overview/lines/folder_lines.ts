@@ -17,10 +17,12 @@ type Wording = Pick<Line, "level" | "text" | "command" | "progress" | "isKeeping
 /** Puts the verdict on a synced folder into words. */
 export function folderLines(
   row: FolderRow,
-  { state, problems }: Verdict<FolderState>,
+  { state, problems: all }: Verdict<FolderState>,
   facts: Facts,
   now: Date,
 ): Line[] {
+  // The rules of an inner folder have a line among the backups, since they matter only with a vault.
+  const problems = all.filter(({ kind }) => kind !== "inner-rules");
   const wording = wordingOf(row, state);
   const more = state.kind === "stuck" ? retirementText(row, facts) : leftOutText(row, facts);
   const otherwise = state.kind === "synced" && problems.length > 0 ? "otherwise " : "";

@@ -371,7 +371,13 @@ export class Backup {
       await within(LAST_MS, this.#run().catch(() => {}));
     }
     this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));
-    await Promise.all([this.#updating.idle, this.reader.ended, this.locks.running, this.scrubber.ended, this.refusals.ended]);
+    await Promise.all([
+      this.#updating.idle,
+      this.reader.ended,
+      this.locks.running,
+      this.scrubber.ended,
+      this.refusals.ended,
+    ]);
     this.#store?.forget();
   }
 
@@ -684,32 +690,39 @@ export class Backup {
   ): Promise<void> {
     using folderCalls = watchFolderCalls();
     const signal = AbortSignal.any([this.#stop.signal, folderCalls.blocked]);
-    await runJob("update", { ...job, folderCalls: folderCalls.counter }, {
-      store: watchedStore(vault, this.watchdog),
-      signal,
-      exchange: () => store.exchange(),
-      spare: this.host.spare,
-      isFollowed: () =>
-        store.cache.isDue && job.audit === undefined || job.paperKey !== undefined && job.volume.isOnDemand ||
-        this.#isClaiming || job.onlyBegins === true,
-      scanEnds: async () => await scan,
-      pass: passFrom(store, signal),
-      remember: async (memory) => {
-        const paper = this.file.memory.head?.paper;
-        if (paper && paper !== memory.head?.paper) await retirePaper(this.host.folder, paper);
-        const { scrub } = this.file.memory;
-        await this.save({ memory: { ...memory, scrub }, incarnation: job.volume.incarnation });
-        if (memory.isFreeing) await this.#evicting.idle;
-        else if (store.cache.isDue) this.onStored();
+    await runJob(
+      "update",
+      { ...job, folderCalls: folderCalls.counter },
+      {
+        store: watchedStore(vault, this.watchdog),
+        signal,
+        exchange: () => store.exchange(),
+        spare: this.host.spare,
+        isFollowed: () =>
+          store.cache.isDue && job.audit === undefined ||
+          job.paperKey !== undefined && job.volume.isOnDemand ||
+          this.#isClaiming || job.onlyBegins === true,
+        scanEnds: async () => await scan,
+        pass: passFrom(store, signal),
+        remember: async (memory) => {
+          const paper = this.file.memory.head?.paper;
+          if (paper && paper !== memory.head?.paper) {
+            await retirePaper(this.host.folder, paper);
+          }
+          const { scrub } = this.file.memory;
+          await this.save({ memory: { ...memory, scrub }, incarnation: job.volume.incarnation });
+          if (memory.isFreeing) await this.#evicting.idle;
+          else if (store.cache.isDue) this.onStored();
+        },
+        notice: (text) => {
+          // A notice that continues the last one, as with its repair, replaces it.
+          if (incidents.length > 0 && text.startsWith(incidents.at(-1)!)) incidents.pop();
+          incidents.push(text);
+          return this.#notice(text, { isOutsider: job.paperKey !== undefined && !job.members });
+        },
+        onBytes: (bytes) => this.#transferredBytes = (this.#transferredBytes ?? 0) + bytes,
       },
-      notice: (text) => {
-        // A notice that continues the last one, as with its repair, replaces it.
-        if (incidents.length > 0 && text.startsWith(incidents.at(-1)!)) incidents.pop();
-        incidents.push(text);
-        return this.#notice(text, { isOutsider: job.paperKey !== undefined && !job.members });
-      },
-      onBytes: (bytes) => this.#transferredBytes = (this.#transferredBytes ?? 0) + bytes,
-    });
+    );
   }
 
   async #prepareJob(store: VolumeStore, { creates: _, scan, ...requests }: Request): Promise<UpdateJob> {

@@ -85,7 +85,9 @@ export class ObjectLocks {
         "be allowed to read that and to read and set each object's";
     }
     if ((lockedUntilMs ?? 0) > (this.#clock?.nowMs ?? Date.now())) return undefined;
-    const end = lockedUntilMs ? `ran out on ${new Date(lockedUntilMs).toISOString().slice(0, 10)}` : "was never renewed";
+    const end = lockedUntilMs
+      ? `ran out on ${new Date(lockedUntilMs).toISOString().slice(0, 10)}`
+      : "was never renewed";
     return `Its Object Lock ${end}. The node renews it when it reaches the bucket`;
   }
 

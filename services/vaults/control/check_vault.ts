@@ -70,7 +70,11 @@ async function update(vaults: VaultParts, backup: Backup, signal: AbortSignal): 
   const failure = trouble ? [`The vault could not be updated: ${trouble.reason}`] : [];
   return {
     missing: [...gaps.filter(isMissing).map(gapText), ...hadChanges ? failure : []],
-    incidents: [...incidents, ...gaps.filter((gap) => !isMissing(gap)).map(gapText), ...hadChanges ? [] : failure],
+    incidents: [
+      ...incidents,
+      ...gaps.filter((gap) => !isMissing(gap)).map(gapText),
+      ...hadChanges ? [] : failure,
+    ],
   };
 }
 

@@ -85,10 +85,10 @@ Deno.test("a restore that is interrupted at any change, and continued, gives the
 
     const whole = await restored();
     assert.deepEqual(whole.tree.slice(0, 3).map(([, mode]) => mode & 0o777), [0o555, 0o551, 0o750]);
-    for (let failing = 1, goesOn = true; goesOn; failing++) {
+    for (let failing = 1;; failing++) {
       const { tree, wasInterrupted } = await restored(failing);
       assert.deepEqual(tree, whole.tree, `interrupted at change ${failing}`);
-      goesOn = wasInterrupted;
+      if (!wasInterrupted) break;
     }
   });
 });

@@ -97,16 +97,16 @@ Deno.test("a backup records its folder", (t) =>
       assert.equal(await named(), "notes/a/new.raw, notes/gone.raw, notes/old.raw");
       sh("cd ada/notes; mv a b; rm gone.raw; echo 2 >old.raw");
       assert.equal(await named(), "notes/b/new.raw, notes/old.raw");
-      assert.match(
-        await on("status", "--wait", "--check"),
-        /^Changes are in sync, but .* ignored files in \S+notes\. Every/,
-      );
+      const check = await lux9("status", "--wait", "--check", "--home", home);
+      assert.equal(check.code, 1);
+      assert.match(check.out, /ignored files in \S+notes are not backed up/);
+      await node.fails(/also keep notes/, "vault", "sync", "ada");
       for (const what of [ada, "ada"]) {
         const { code, err } = await lux9("vault", "add", what, usb, "--home", home);
         assert.equal(code, 0);
         assert.ok(err.includes(`lux9 vault add ${ada} ${usb} --include-ignored ${ada}/notes\n`), err);
       }
-      assert.ok(!(await inNotes()).includes("notes/b/new.raw"));
+      assert.equal((await latest(node, "ada"))["notes/b/new.raw"], undefined);
       assert.doesNotMatch(Deno.readTextFileSync(`${home}/lux9.yaml`), /includeIgnored/);
     });
 

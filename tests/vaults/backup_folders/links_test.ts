@@ -10,6 +10,7 @@ Deno.test("a folder behind a symlink needs a backup", (t) =>
     const { on, fails, usb, key, home } = node;
     for (const dir of ["one", "two", "big/Pictures", "big/Films", "cache/wheels", "one/inner"]) {
       fs.mkdirSync(`${top}/${dir}`, { recursive: true });
+      fs.writeFileSync(`${top}/${dir}/file`, "");
     }
     fs.writeFileSync(`${top}/cache/CACHEDIR.TAG`, "Signature: 8a477f597d28d172789f06886806bc55");
     const harmless = ["inner", "../cache/wheels", "../cache/CACHEDIR.TAG", "../later", home];
@@ -31,6 +32,7 @@ Deno.test("a folder behind a symlink needs a backup", (t) =>
       "so do a target that appears and one that is excluded, until the links are ignored",
       async () => {
         fs.mkdirSync(`${top}/later`);
+        fs.writeFileSync(`${top}/later/file`, "");
         fs.symlinkSync(`${top}/big/Films`, `${top}/one/inner/Films`);
         await fails(/a line for each: \/link3, \/inner\/Films/, "vault", "sync", "one");
         fs.writeFileSync(`${top}/one/.lux9ignore`, "/link3\n/inner/Films\n");

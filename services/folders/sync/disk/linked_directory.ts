@@ -27,6 +27,16 @@ export function linkedDirectory(
   target: string,
   shares: ReadonlySet<string>,
 ): string | undefined {
+  return linkedPath(dir, target, shares, false);
+}
+
+/** Like `linkedDirectory`, but with `mayBeFile` the link may also lead to a regular file. */
+export function linkedPath(
+  dir: string,
+  target: string,
+  shares: ReadonlySet<string>,
+  mayBeFile = true,
+): string | undefined {
   let at = dir;
   const names: string[] = [];
   function follow(text: string): void {
@@ -38,8 +48,8 @@ export function linkedDirectory(
     for (let links = 1; names.length > 0;) {
       const next = joinPath(at, names.shift()!);
       if (shares.has(next)) return joinPath(next, ...names);
-      const { isSymlink, isDirectory } = Deno.lstatSync(next);
-      if (isDirectory) at = next;
+      const { isSymlink, isDirectory, isFile } = Deno.lstatSync(next);
+      if (isDirectory || isFile && mayBeFile && names.length === 0) at = next;
       else if (isSymlink && ++links <= LINKS_MAX) follow(Deno.readLinkSync(next));
       else return undefined;
     }

@@ -30,14 +30,22 @@ export class Exclusions {
 
   /** Whether everything in the directory is left out. As in tar and restic, the tag itself stays. */
   isCache(disk: Disk, dir: string): boolean {
-    if (!this.excludesCaches) return false;
-    const path = childOf(dir, CACHE_TAG);
-    // A tag that cannot be read excludes nothing.
-    const head = attempt(() =>
-      disk.stat(path)?.kind === "file" ? disk.head(path, CACHE_SIGNATURE.length) : undefined
-    );
-    return head !== undefined && new TextDecoder().decode(head) === CACHE_SIGNATURE;
+    return this.excludesCaches && hasCacheTag(disk, dir);
   }
+}
+
+/** A tag that cannot be read marks nothing. */
+export function hasCacheTag(disk: Disk, dir: string): boolean {
+  const path = childOf(dir, CACHE_TAG);
+  const head = attempt(() =>
+    disk.stat(path)?.kind === "file" ? disk.head(path, CACHE_SIGNATURE.length) : undefined
+  );
+  return head !== undefined && new TextDecoder().decode(head) === CACHE_SIGNATURE;
+}
+
+/** Whether the path is or lies in a `.cache`, which the XDG Base Directory Specification gives to caches. Few of those have a tag. */
+export function isNamedCache(path: string): boolean {
+  return path.split("/").includes(".cache");
 }
 
 export function rulesOfPatterns(patterns: readonly string[]): IgnoreRules {

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { type GlobToken, matchesGlob, parseGlob, STAR } from "../../../../lib/text/glob.ts";
+import { escapeGlob, type GlobToken, matchesGlob, parseGlob, STAR } from "../../../../lib/text/glob.ts";
 import { lostName } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 
@@ -32,8 +32,7 @@ export class IgnoreRules {
   constructor(text: string, dir: string, above?: IgnoreRules, isWaived = false) {
     this.#dir = dir;
     this.#isWaived = isWaived;
-    // Beside LF, a CR can be part of a name, as in macOS's `Icon\r`.
-    this.#rules = text.split(text.includes("\n") ? /\r?\n/ : "\r").flatMap(parseRule).reverse();
+    this.#rules = linesIn(text).flatMap(parseRule).reverse();
     this.#depth = dir === "" ? 0 : dir.split("/").length;
     this.#above = above;
   }
@@ -85,6 +84,22 @@ export class IgnoreRules {
       matchesGlob(tokens, names)
     );
   }
+}
+
+/** The rules of the ignore file in `dir`, as patterns that mean the same from the top of the folder. */
+export function patternsFromTop(text: string, dir: string): string[] {
+  return linesIn(text).filter((line) => parseRule(line).length > 0).map((line) => {
+    const sign = line.startsWith("!") ? "!" : "";
+    // A pattern is one line.
+    const pattern = line.slice(sign.length).replaceAll("\r", "?");
+    const isAnchored = pattern.replace(/\/? *$/, "").includes("/");
+    return `${sign}/${escapeGlob(dir)}/${isAnchored ? pattern.replace(/^\//, "") : `**/${pattern}`}`;
+  });
+}
+
+/** Beside LF, a CR can be part of a name, as in macOS's `Icon\r`. */
+function linesIn(text: string): string[] {
+  return text.split(text.includes("\n") ? /\r?\n/ : "\r");
 }
 
 /** False if the change from one ignore file to another only removes rules that exclude, or adds negated ones. */

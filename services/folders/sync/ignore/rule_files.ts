@@ -21,15 +21,17 @@ export function rulesIn(
   movedTo = dir,
 ): IgnoreRules | undefined {
   let rules = above;
-  for (const name of [...names].filter(holdsRules).sort().reverse()) {
-    rules = new IgnoreRules(
-      readText(disk, childOf(movedTo, name)) ?? "",
-      dir,
-      rules,
-      exclusions.waivesRulesIn(dir),
-    );
+  for (const text of ruleTextsIn(disk, movedTo, names)) {
+    rules = new IgnoreRules(text, dir, rules, exclusions.waivesRulesIn(dir));
   }
   return rules;
+}
+
+/** The texts of a directory's ignore files. The last one decides first. */
+export function ruleTextsIn(disk: Disk, dir: string, names: ReadonlySet<string>): string[] {
+  return [...names].filter(holdsRules).sort().reverse().map((name) =>
+    readText(disk, childOf(dir, name)) ?? ""
+  );
 }
 
 /** A directory's `.stignore`, and its `.lux9ignore` if that seems to be a renamed one. */

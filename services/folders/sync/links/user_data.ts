@@ -1,0 +1,135 @@
+/** Tells the user's data from the programs, caches and empty places that a backed-up folder only points to. */
+import { dirname } from "node:path";
+import { within } from "../../../../lib/async/pause.ts";
+import { isWithin } from "../../../../os/mod.ts";
+import { CACHE_SIGNATURE, CACHE_TAG, isNamedCache } from "../ignore/exclusions.ts";
+
+/** The system makes their files again. Below /run, only /run/media has disks. */
+const TRANSIENT = /^\/(run(?!\/media(\/|$))|proc|sys|var\/cache|nix\/store|gnu\/store)(\/|$)/;
+/** What root owns in these comes from packages. */
+const PACKAGED = /^\/(usr|bin|sbin|lib|lib32|lib64|snap)(\/|$)/;
+const STICKY = 0o1000;
+/** Each scan looks again, so the search for a file ends after so many names. */
+const NAMES_MAX = 5000;
+const SHARE_MS = 2000;
+
+/** The shares that have not answered a question yet. Each question keeps a thread, so they get no further one. */
+const silentShares = new Set<string>();
+
+/** A `directory` may also be a target on a share that does not answer. */
+export type UserData = "file" | "directory";
+
+/**
+ * Whether the real path `target` is a file of the user's, or a directory with such files. `dir` has the link to it, and `shares`
+ * are the mount points that may never answer.
+ */
+export async function linkedUserData(
+  target: string,
+  dir: string,
+  shares: ReadonlySet<string>,
+): Promise<UserData | undefined> {
+  if (TRANSIENT.test(target) || isNamedCache(target)) return undefined;
+  const share = [...shares].find((one) => isWithin(target, one));
+  if (share === undefined) return await userDataAt(target, dir, shares);
+  if (silentShares.has(share)) return "directory";
+  const asking = userDataAt(target, dir, shares).then((data) => ({ data }));
+  const answer = await within(SHARE_MS, asking);
+  if (answer !== undefined) return answer.data;
+  silentShares.add(share);
+  asking.then(() => silentShares.delete(share));
+  return "directory";
+}
+
+/** Whether a file system that is mounted inside a folder has anybody's files. A share is not asked, and counts as one that has. */
+export async function mountHasFiles(mount: string, shares: ReadonlySet<string>): Promise<boolean> {
+  if (shares.has(mount) || silentShares.has(mount)) return true;
+  const asking = isInCache(mount).then(async (isCache) => !isCache && (await hasFile(mount, shares) ?? true));
+  const answer = await within(SHARE_MS, asking);
+  if (answer !== undefined) return answer;
+  silentShares.add(mount);
+  asking.then(() => silentShares.delete(mount));
+  return true;
+}
+
+async function userDataAt(
+  target: string,
+  dir: string,
+  shares: ReadonlySet<string>,
+): Promise<UserData | undefined> {
+  try {
+    const { isDirectory, isFile, uid, mode } = await Deno.stat(target);
+    if (uid === 0 && PACKAGED.test(target) || await isInCache(target) || await isInCache(dir)) {
+      return undefined;
+    }
+    // Root may back up another user's home.
+    const user = Deno.uid() === 0 ? (await Deno.stat(dir)).uid : Deno.uid();
+    if (isFile) return uid === user && !await isProgram(target, mode!) ? "file" : undefined;
+    if (!isDirectory) return undefined;
+    if (uid === user) return await hasFile(target, shares) ?? true ? "directory" : undefined;
+    // The top of a data disk often belongs to root. But /tmp is everybody's, and a link to / is about the whole machine.
+    if (mode! & STICKY || isWithin(dir, target)) return undefined;
+    return await hasFile(target, shares, user!) ? "directory" : undefined;
+  } catch {
+    // A target that is missing or out of reach is nothing that could be added to a backup.
+    return undefined;
+  }
+}
+
+/** Whether there is a regular file below `top`, outside caches. Undefined if none was found, but a part was not searched. */
+async function hasFile(
+  top: string,
+  shares: ReadonlySet<string>,
+  owner?: number,
+): Promise<boolean | undefined> {
+  const waiting = [top];
+  let answer: false | undefined = false;
+  let names = 0;
+  for (const dir of waiting) {
+    try {
+      if (await isTag(`${dir}/${CACHE_TAG}`)) continue;
+      for await (const { name, isFile, isDirectory } of Deno.readDir(dir)) {
+        const path = `${dir}/${name}`;
+        if (++names > NAMES_MAX) return undefined;
+        if (isFile && (owner === undefined || (await Deno.lstat(path)).uid === owner)) return true;
+        // Only root may read lost+found, which every new disk has.
+        if (!isDirectory || isNamedCache(name) || name === "lost+found") continue;
+        if (shares.has(path)) answer = undefined;
+        else waiting.push(path);
+      }
+    } catch {
+      // Whatever the error, the directory may have files.
+      answer = undefined;
+    }
+  }
+  return answer;
+}
+
+/** The mode alone would not do, since every file on a FAT or NTFS disk may be executable. */
+async function isProgram(path: string, mode: number): Promise<boolean> {
+  const head = await headOf(path, 4);
+  return head === "\x7fELF" || (mode & 0o111) !== 0 && head.startsWith("#!");
+}
+
+/** A tag also marks the directories below its own. */
+async function isInCache(dir: string): Promise<boolean> {
+  return dir !== "/" && (await isTag(`${dir}/${CACHE_TAG}`) || await isInCache(dirname(dir)));
+}
+
+async function isTag(path: string): Promise<boolean> {
+  return await headOf(path, CACHE_SIGNATURE.length) === CACHE_SIGNATURE;
+}
+
+/** Empty unless the path is a regular file that can be read. */
+async function headOf(path: string, length: number): Promise<string> {
+  try {
+    // Opening a fifo would wait for a writer.
+    if (!(await Deno.lstat(path)).isFile) return "";
+    using file = await Deno.open(path);
+    const head = new Uint8Array(length);
+    await file.read(head);
+    return new TextDecoder().decode(head);
+  } catch {
+    // Such a file proves nothing.
+    return "";
+  }
+}
