@@ -3,6 +3,7 @@ import { served } from "../9p/client/testing/served.ts";
 import { formatAddress, Tree } from "../9p/mod.ts";
 import { mem } from "../servers/mem/mod.ts";
 import { COMMANDS } from "./commands.ts";
+import { slow } from "../tests/support/form.ts";
 import { text } from "../tests/support/read_tree.ts";
 
 const MAIN = new URL("./main.ts", import.meta.url).pathname;
@@ -60,7 +61,7 @@ async function node(): Promise<Node> {
   };
 }
 
-Deno.test("lux9 help lists every command and the exit codes, and each command has examples", async () => {
+slow.test("lux9 help lists every command and the exit codes, and each command has examples", async () => {
   const { code, out } = await lux9(["help", "--all"]);
   assert.equal(code, 0);
   for (const { name, summary } of COMMANDS) {
@@ -79,7 +80,7 @@ Deno.test("lux9 help lists every command and the exit codes, and each command ha
   }
 });
 
-Deno.test("lux9 exits with 2 for a wrong command line and with 3 for a node that is not there", async () => {
+slow.test("lux9 exits with 2 for a wrong command line and with 3 for a node that is not there", async () => {
   assert.equal((await lux9(["nonsense"])).code, 2);
   assert.equal((await lux9(["ls", "--nonsense"])).code, 2);
   assert.equal((await lux9(["ls", "-a", "no address!"])).code, 2);
@@ -140,7 +141,7 @@ Deno.test("lux9 copies, moves, makes and removes in the tree", async () => {
   assert.equal(await run("ls", ["/"]), "");
 });
 
-Deno.test("lux9 ls takes the letters of ls(1)", async () => {
+slow.test("lux9 ls takes the letters of ls(1)", async () => {
   await using one = await node();
   const { tree, run } = one;
   await tree.mkdir("/d");
@@ -155,13 +156,13 @@ Deno.test("lux9 ls takes the letters of ls(1)", async () => {
   assert.deepEqual(names(await run("ls", ["-Sr", "/d"])).filter((name) => name !== "e/"), ["small", "large"]);
 });
 
-Deno.test("lux9 ls shows no control characters", async () => {
+slow.test("lux9 ls shows no control characters", async () => {
   await using one = await node();
   await one.tree.writeFile("/evil\x1b[2J\nname", "");
   assert.equal(await one.run("ls", ["/"]), "evil\\u001b[2J\\nname\n");
 });
 
-Deno.test("lux9 tail prints the last lines, and follows a file that grows", async () => {
+slow.test("lux9 tail prints the last lines, and follows a file that grows", async () => {
   await using one = await node();
   const { tree, run } = one;
   await tree.writeFile("/log", Array.from({ length: 50_000 }, (_, i) => `line ${i}\n`).join(""));
@@ -170,7 +171,7 @@ Deno.test("lux9 tail prints the last lines, and follows a file that grows", asyn
   assert.equal(all.split("\n").length, 50_001);
 });
 
-Deno.test("lux9 bind, import and unmount write lines to /ctl", async () => {
+slow.test("lux9 bind, import and unmount write lines to /ctl", async () => {
   await using one = await node();
   const { tree, run } = one;
   await tree.writeFile("/ctl", "");
@@ -185,7 +186,7 @@ Deno.test("lux9 bind, import and unmount write lines to /ctl", async () => {
   assert.equal(await line("unmount", ["/n"]), "unmount /n\n");
 });
 
-Deno.test("lux9 why shows the reasons for a path and what is below it", async () => {
+slow.test("lux9 why shows the reasons for a path and what is below it", async () => {
   await using one = await node();
   const { tree, run, fail } = one;
   await tree.mkdir("/log");
@@ -207,7 +208,7 @@ Deno.test("lux9 why shows the reasons for a path and what is below it", async ()
   assert.match(await fail(1, "why", ["/none"]), /No errors on \/none/);
 });
 
-Deno.test("lux9 trace passes messages on, prints them and sums them up", async () => {
+slow.test("lux9 trace passes messages on, prints them and sums them up", async () => {
   await using there = await served(mem());
   const tracing = new Deno.Command(Deno.execPath(), {
     args: ["run", "--quiet", "-A", "--no-prompt", "--no-check", MAIN, "trace", formatAddress(there.address)],
@@ -233,7 +234,7 @@ Deno.test("lux9 trace passes messages on, prints them and sums them up", async (
   assert.match(out, /^Twrite +1 +0 /m);
 });
 
-Deno.test("lux9 doctor and version say how things are", async () => {
+slow.test("lux9 doctor and version say how things are", async () => {
   const home = await Deno.makeTempDir();
   try {
     const { out } = await lux9(["doctor", "--json", "--home", home]);

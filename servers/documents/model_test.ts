@@ -1,4 +1,4 @@
-/** The typed model on three nodes in memory. tests/documents/model_test.ts runs it on real nodes. */
+/** The typed model on three nodes in memory. tests/documents/model_slow_test.ts runs it on real nodes. */
 import assert from "node:assert/strict";
 import * as Automerge from "@automerge/automerge";
 import { seeded } from "../../state/disk/random.ts";

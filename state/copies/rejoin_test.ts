@@ -7,6 +7,7 @@ import { copyFolder } from "../testing/folder_exchange.ts";
 import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
 import { asOriginal, begun, meet, SHORT, shortened } from "../testing/meetings.ts";
+import { slow } from "../../tests/support/form.ts";
 import { noise } from "../../tests/support/noise.ts";
 import { inFolder } from "../../tests/support/lux9_command.ts";
 
@@ -65,7 +66,7 @@ Deno.test("a copied home gets a key of its own, and syncs with the original", as
   });
 });
 
-Deno.test("an undetected copy of a home yields its branch when it meets the original, and nothing is lost", async () => {
+slow.test("an undetected copy of a home yields its branch when it meets the original, and nothing is lost", async () => {
   for (let round = 0; round < 3; round++) {
     await inFolder(async (folder) => {
       const folders = [`${folder}/a`, `${folder}/b`];
@@ -309,7 +310,7 @@ Deno.test("a copied home's writes revive files and folders that were trimmed els
   });
 });
 
-Deno.test("a replica that is killed while it yields a branch or merges a state has the old or the new state", async () => {
+slow.test("a replica that is killed while it yields a branch or merges a state has the old or the new state", async () => {
   await inFolder(async (folder) => {
     const from = `${folder}/from`;
     const gone = `${folder}/gone`;
@@ -412,10 +413,10 @@ function withRollback(lose: Change, act: Change, options?: typeof SHORT): Promis
   });
 }
 
-Deno.test("a replica that only receives notices that it was rolled back", () =>
+slow.test("a replica that only receives notices that it was rolled back", () =>
   withRollback((_, peer) => peer.put("news", "news"), meet));
 
-Deno.test("a rolled-back replica keeps its new writes although the peer has pruned the records at the fork", () =>
+slow.test("a rolled-back replica keeps its new writes although the peer has pruned the records at the fork", () =>
   withRollback(async (volume, peer) => {
     await change(volume, "a");
     await meet(volume, peer);

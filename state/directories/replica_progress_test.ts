@@ -7,6 +7,7 @@ import { carry } from "../testing/carry_exchange.ts";
 import { copyFolder } from "../testing/folder_exchange.ts";
 import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
+import { slow } from "../../tests/support/form.ts";
 import { eventually } from "../../tests/support/slowness.ts";
 import { nextSecond } from "../../tests/support/clock_ticks.ts";
 
@@ -184,7 +185,7 @@ Deno.test("a write that is concurrent with a removal revives the whole file", as
   });
 });
 
-Deno.test("so does a write by a replica absent for the retention time, unless records that it lacks were pruned", async () => {
+slow.test("so does a write by a replica absent for the retention time, unless records that it lacks were pruned", async () => {
   await withCopies(3, {}, async (copies) => {
     const [first, b, c] = copies;
     await meet(first, c);
@@ -206,7 +207,7 @@ Deno.test("so does a write by a replica absent for the retention time, unless re
   });
 });
 
-Deno.test("an unregistered copy of a home must rejoin if it lacks records that trimming relied on", async () => {
+slow.test("an unregistered copy of a home must rejoin if it lacks records that trimming relied on", async () => {
   await withCopies(1, {}, async (copies) => {
     const [first] = copies;
     await first.mkdir("d");
@@ -236,14 +237,14 @@ Deno.test("an unregistered copy of a home must rejoin if it lacks records that t
 Deno.test("a peer is known by the name that it gave", async () => {
   await withCopies(2, {}, async ([a, b]) => {
     await carry(await a.store.exchange(), await b.store.exchange(), { request: { name: "the stick" } });
-    assert.deepEqual(copiesOf(a).map(({ name, behind }) => [name, behind]), [[undefined, 0], [
-      "the stick",
-      0,
-    ]]);
+    assert.deepEqual(copiesOf(a).map(({ name, behind }) => [name, behind]), [
+      [undefined, 0],
+      ["the stick", 0],
+    ]);
   });
 });
 
-Deno.test("more dependencies than fit in one record are spread over several", async () => {
+slow.test("more dependencies than fit in one record are spread over several", async () => {
   await withCopies(2, {}, async (copies) => {
     await meet(copies[0], copies[1]);
     for (const copy of copies) {

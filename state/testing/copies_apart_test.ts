@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { scheduleOf, simulate, simulateMany } from "./schedule.ts";
 import type { Neglect } from "./power_loss_copy.ts";
+import { slow } from "../../tests/support/form.ts";
 import { seeds } from "../../tests/support/seeds.ts";
 
 Deno.test("replicas that write, crash and sync converge, and lose nothing", async () => {
@@ -53,7 +54,7 @@ const NEGLECTED: readonly (readonly [Neglect, string, number?])[] = [
 ];
 
 for (const [neglects, what, first = 1] of NEGLECTED) {
-  Deno.test(`a simulation of copies notices where ${what}`, async () => {
+  slow.test(`a simulation of copies notices where ${what}`, async () => {
     for (let seed = first; seed < first + 100; seed++) {
       try {
         await simulate(scheduleOf(seed), { neglects });

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { Rig, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { LAUNCHER } from "../../os/mod.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { eventually } from "../support/slowness.ts";
 
 /**
@@ -68,6 +69,8 @@ interopTest("lux9 borrow", rigMissing("tar", "timeout"), async (t) => {
       lux9 cat /mem/d/f`);
     assert.equal(printed, "7\nin");
   });
+
+  if (IS_SHORT) return;
 
   await t.step("an agent under the borrow works for its holder, and others learn who that is", async () => {
     const printed = await script(`cat >agent <<'EOF'

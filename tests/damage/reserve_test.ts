@@ -7,6 +7,7 @@ import { AuditLog } from "../../node/audit/mod.ts";
 import { ClonedPacks } from "../../state/clone/cloned_packs.ts";
 import { realDisk, roomAt } from "../../state/disk/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
+import { slow } from "../support/form.ts";
 import { MOUNTS } from "../support/privileges.ts";
 import { skipUnless } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
@@ -172,7 +173,7 @@ const REMOVALS = [
 ];
 
 for (const { pace, files, nameLength, bytes } of REMOVALS) {
-  Deno.test(`gc and purge free many small files, removed ${pace} on a full disk, whose rows alone need more than the ballast`, async (t) => {
+  slow.test(`gc and purge free many small files, removed ${pace} on a full disk, whose rows alone need more than the ballast`, async (t) => {
     if (!skipUnless(t.name, MOUNTS)) return;
     for (
       const free of [(disk: SmallDisk) => disk.store.collect(), (disk: SmallDisk) => disk.store.purge([])]

@@ -8,6 +8,7 @@ import { mustRun } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
 import { Machine } from "../nemesis/machine.ts";
 import { nemesisMissing } from "../nemesis/nemesis.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 
 const MIB = 1 << 20;
@@ -70,6 +71,8 @@ Deno.test({
       for (let i = 0; i < 8; i++) write(`medium-${i}`, randomBytes(300_000));
       await becomeEqual();
     });
+
+    if (IS_SHORT) return;
 
     await t.step("a file that changes while it is read has one version, and that is whole", async () => {
       await duringIngest("changing", () => write("changing", randomBytes(41 * MIB)));

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { hostingNode } from "../../services/hosting/testing/hosting.ts";
 import { sh } from "../interop/fuse/rig.ts";
+import { slow } from "../support/form.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
 import { packState } from "../../cli/hosting/state_archive.ts";
 import { mkdtempDisposableSync } from "node:fs";
@@ -92,7 +93,7 @@ Deno.test("server export and import", async (t) => {
   });
 });
 
-Deno.test("an export says where it needs room", async () => {
+slow.test("an export says where it needs room", async () => {
   await using node = await hostingNode();
   await node.order("add", "kv", { builtin: "kv" });
   await node.order("stop", "kv");
@@ -103,7 +104,7 @@ Deno.test("an export says where it needs room", async () => {
   assert.match(err, /no room in .*servers\/kv .* even of a stopped server/);
 });
 
-Deno.test("a state with more files than an import takes is not exported, and the last archive stays", async () => {
+slow.test("a state with more files than an import takes is not exported, and the last archive stays", async () => {
   using folder = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
   const archive = `${folder.path}/state.tar`;
   Deno.mkdirSync(`${folder.path}/state/a`, { recursive: true });

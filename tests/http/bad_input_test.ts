@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { skipUnless } from "../support/skip.ts";
 import { until, within } from "../support/slowness.ts";
 import { answerOf, expect, FILES, get, names, parts, put, raw } from "./requests.ts";
@@ -61,10 +62,12 @@ Deno.test("HTTP with bad input", async (t) => {
   });
 
   await t.step("another site, and DNS rebinding", async () => {
-    const foreign = [["origin", "https://other.example"], ["origin", "null"], [
-      "origin",
-      "http://127.0.0.1:1",
-    ], ["sec-fetch-site", "same-site"]];
+    const foreign = [
+      ["origin", "https://other.example"],
+      ["origin", "null"],
+      ["origin", "http://127.0.0.1:1"],
+      ["sec-fetch-site", "same-site"],
+    ];
     for (const header of foreign) await expect(403, put(rig, "/data/a", "x", { headers: [header] }));
     await get(rig, "/data/a", { headers: { origin: rig.url, "sec-fetch-site": "same-origin" } });
     for (const host of ["other.example", "localhost.other.example", "127.0.0.1.other.example:80"]) {
@@ -88,11 +91,10 @@ Deno.test("HTTP with bad input", async (t) => {
 
   await t.step("a body that breaks off leaves the old file", async () => {
     for (
-      const [header, value, body] of [["content-length", "99", "half"], [
-        "transfer-encoding",
-        "chunked",
-        "4\r\nhalf\r\n",
-      ]]
+      const [header, value, body] of [
+        ["content-length", "99", "half"],
+        ["transfer-encoding", "chunked", "4\r\nhalf\r\n"],
+      ]
     ) {
       const conn = await raw(rig, `PUT ${A}`, { [header]: value }, body);
       await until("the half has arrived", async () => (await parts(rig, "/data"))[0] === 4);
@@ -102,6 +104,8 @@ Deno.test("HTTP with bad input", async (t) => {
       assert.equal(await get(rig, "/data/a"), "old");
     }
   });
+
+  if (IS_SHORT) return;
 
   await t.step("a body in small chunks is read no faster than it is stored", async () => {
     using conn = await raw(rig, `PUT ${A}`, { "transfer-encoding": "chunked" });
@@ -192,7 +196,7 @@ Deno.test("HTTP with bad input", async (t) => {
   });
 });
 
-Deno.test("HTTP gives up on slow heads and bodies, and survives running out of descriptors", async () => {
+slow.test("HTTP gives up on slow heads and bodies, and survives running out of descriptors", async () => {
   const before = ["sh", "-c", 'ulimit -n 200 && exec "$@"', "sh"];
   await using rig = await HttpRig.start({ data: "folder", before, env: { LUX9_HTTP_PATIENCE_MS: "3000" } });
   const connect = () => Deno.connect({ hostname: "127.0.0.1", port: rig.port });
@@ -212,7 +216,7 @@ Deno.test("HTTP gives up on slow heads and bodies, and survives running out of d
   await until("it serves again", () => get(rig, "/status").then(() => true, () => false), 20_000);
 });
 
-Deno.test("a token's 129th download is refused, and another token is served", async () => {
+slow.test("a token's 129th download is refused, and another token is served", async () => {
   await using rig = await HttpRig.start({ data: "folder" });
   // Too large for the buffers of a socket.
   await expect(201, put(rig, "/data/large", new Uint8Array(32 << 20)));

@@ -4,6 +4,7 @@ import type { Hits } from "../../faces/client/search/mod.ts";
 import { zipStream } from "../../faces/zip/zip_stream.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { pause } from "../../lib/async/pause.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { ok } from "../support/lux9_command.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { ALICE, expect } from "./requests.ts";
@@ -63,6 +64,8 @@ Deno.test("search by the API and by MCP", async (t) => {
       );
     }
   });
+
+  if (IS_SHORT) return;
 
   await t.step("documents are read through translators, and outputs of recipes are not", async ({ name }) => {
     if (!skipUnless(name, WASMTIME)) return;

@@ -5,6 +5,7 @@ import { dispatch } from "../../cli/dispatch.ts";
 import { Exit } from "../../cli/base/exit.ts";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { type Files, filesIn, SyncedFolder } from "../folders/synced_folder.ts";
+import { slow } from "../support/form.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { startNode, type VaultNode } from "../vaults/vault_node.ts";
 import { type Fault, faultTest, forEachFault, pathsIn, withFault } from "./inject.ts";
@@ -14,7 +15,7 @@ type Home = Pick<VaultNode, "home">;
 const READS = ["readdir", "open", "stat", "read"] as const;
 const FILES = { "dir/small": "small", "dir/large": randomBytes(150_000).toHex() };
 
-backupTest("vault sync", async (t, node, docs, top) => {
+slow(backupTest)("vault sync", async (t, node, docs, top) => {
   await succeeds(node, "vault", "add", "data", node.usb, ...node.key);
   const [stored] = Deno.readDirSync(node.usb);
   const incoming = `${node.usb}/${stored.name}/incoming`;
@@ -50,7 +51,7 @@ backupTest("vault add", async (t, node, _docs, top) => {
   });
 });
 
-backupTest("vault restore", async (t, node, _docs, top) => {
+slow(backupTest)("vault restore", async (t, node, _docs, top) => {
   await succeeds(node, "vault", "add", "data", node.usb, ...node.key);
   await succeeds(node, "vault", "rm", "data", node.usb);
   const restore = ["vault", "restore", node.usb, ...node.key];
@@ -83,7 +84,7 @@ backupTest("vault restore", async (t, node, _docs, top) => {
   await forEachFault(t, "all files, with --as", ["rename", "pwrite", "fsync"], toVolume);
 });
 
-backupTest("put, get, export and restore", async (t, node, docs, top) => {
+slow(backupTest)("put, get, export and restore", async (t, node, docs, top) => {
   await forEachFault(t, "the source of put", READS, async (fault) => {
     const target = `/data/${crypto.randomUUID()}`;
     await node.client.mkdir(target);
@@ -135,15 +136,15 @@ faultTest("a node that starts during an error", (t) =>
       await succeeds(node, "volume", "cache", "data", "8MB");
       const paths = pathsIn(`${node.home}/volumes/data`);
       const drop = ["vault", "rm", "data", `${top}/first`, "--drop", "--yes", "--home", node.home];
-      await withFault({ call: "open", error: "EMFILE", paths }, () =>
-        assert.rejects(dispatch(drop), /may have the only copy/));
+      await withFault(
+        { call: "open", error: "EMFILE", paths },
+        () => assert.rejects(dispatch(drop), /may have the only copy/),
+      );
       await succeeds(node, "vault", "check", ...key);
     });
 
     await t.step("does not pass over a vault whose settings are unreadable", async () => {
-      const paths = pathsIn(`${node.home}/vaults`).filter((path) =>
-        path.endsWith("/link.json")
-      );
+      const paths = pathsIn(`${node.home}/vaults`).filter((path) => path.endsWith("/link.json"));
       await succeeds(node, "vault", "add", "data", `${top}/second`, ...key);
       await failsThenSucceeds(node, { call: "read", error: "EIO", paths }, ["vault", "sync"]);
     });

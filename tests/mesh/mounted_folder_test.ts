@@ -4,6 +4,7 @@ import { which } from "../interop/command.ts";
 import { isFree, LockJob } from "../interop/fuse/lock_job.ts";
 import { rigMissing, startLux9 } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
@@ -82,6 +83,8 @@ interopTest(
         assert.equal(await isFree(`${top}/served/job.lock`), false);
       });
     }
+
+    if (IS_SHORT) return;
 
     await t.step(
       "a holder goes on after the serving node was killed, unless a local program has its lock",

@@ -16,6 +16,7 @@ import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { mustRun } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { Lab } from "./lab.ts";
 import { networkMissing } from "./network.ts";
@@ -111,6 +112,8 @@ interopTest(
       using heir = new DatabaseSync(`${B}/dead.db`);
       assert.equal(heir.prepare("SELECT count(*) n FROM t").get()!.n, 40);
     });
+
+    if (IS_SHORT) return;
 
     await test.step("restore finds the previous version of a renamed database", async () => {
       await create("draft.db", "DELETE");

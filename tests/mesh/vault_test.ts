@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { run } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
@@ -78,6 +79,8 @@ interopTest(
       assert.equal((await run("find", [attic.home, "-name", "*MARKER*"])).stdout, "");
     });
 
+    if (IS_SHORT) return;
+
     await t.step("its restore points are files", async () => {
       assert.equal(await alpha.run("cat", "/restore-points/attic/data/latest/answer"), "MARKER-answer");
       if (fuseMissing()) return;
@@ -130,7 +133,7 @@ interopTest(
   },
 );
 
-interopTest(
+slow(interopTest)(
   "a reader only fetches from a vault node",
   await networkMissing(),
   async () => {
@@ -163,33 +166,41 @@ interopTest(
   },
 );
 
-interopTest("a lost node's changes in a vault outlast its removal", await networkMissing(), async () => {
-  await using lab = await Lab.start(["alpha", "beta"]);
-  const [alpha] = lab.nodes;
-  const { disk, carried } = await loseBeta(lab);
-  await Deno.rename(carried, disk);
-  await alpha.run("mesh", "revoke", "beta");
-  await alpha.try("vault", "sync");
-  assert.equal(await read(alpha, "data", "photo"), "the last one");
-});
+slow(interopTest)(
+  "a lost node's changes in a vault outlast its removal",
+  await networkMissing(),
+  async () => {
+    await using lab = await Lab.start(["alpha", "beta"]);
+    const [alpha] = lab.nodes;
+    const { disk, carried } = await loseBeta(lab);
+    await Deno.rename(carried, disk);
+    await alpha.run("mesh", "revoke", "beta");
+    await alpha.try("vault", "sync");
+    assert.equal(await read(alpha, "data", "photo"), "the last one");
+  },
+);
 
-interopTest("a lost node's changes in an unread vault can be rescued", await networkMissing(), async () => {
-  await using lab = await Lab.start(["alpha", "beta"]);
-  const [alpha] = lab.nodes;
-  const { disk, carried, key } = await loseBeta(lab);
-  const { code, err } = await alpha.try("mesh", "revoke", "beta");
-  assert.equal(code, 0);
-  assert.match(err, /could not be read.*untrusted restore points.*vault history data/);
-  await Deno.rename(carried, disk);
-  await alpha.try("vault", "sync");
-  assert.equal(await read(alpha, "data", "photo"), undefined);
-  const points: { id: string; isUntrusted?: boolean }[] = JSON.parse(
-    await alpha.run("vault", "history", disk, "--key", key, "--json"),
-  );
-  const { id } = points.findLast(({ isUntrusted }) => isUntrusted)!;
-  await alpha.run("vault", "restore", "data", disk, "--at", id, "--as", "rescued", "--key", key);
-  assert.equal(await read(alpha, "vol", "rescued", "photo"), "the last one");
-});
+slow(interopTest)(
+  "a lost node's changes in an unread vault can be rescued",
+  await networkMissing(),
+  async () => {
+    await using lab = await Lab.start(["alpha", "beta"]);
+    const [alpha] = lab.nodes;
+    const { disk, carried, key } = await loseBeta(lab);
+    const { code, err } = await alpha.try("mesh", "revoke", "beta");
+    assert.equal(code, 0);
+    assert.match(err, /could not be read.*untrusted restore points.*vault history data/);
+    await Deno.rename(carried, disk);
+    await alpha.try("vault", "sync");
+    assert.equal(await read(alpha, "data", "photo"), undefined);
+    const points: { id: string; isUntrusted?: boolean }[] = JSON.parse(
+      await alpha.run("vault", "history", disk, "--key", key, "--json"),
+    );
+    const { id } = points.findLast(({ isUntrusted }) => isUntrusted)!;
+    await alpha.run("vault", "restore", "data", disk, "--at", id, "--as", "rescued", "--key", key);
+    assert.equal(await read(alpha, "vol", "rescued", "photo"), "the last one");
+  },
+);
 
 /** Leaves beta's last photo only in the vault at `carried`, which alpha expects at `disk`. */
 async function loseBeta(lab: Lab): Promise<{ disk: string; carried: string; key: string }> {

@@ -7,6 +7,7 @@ import { Files } from "../../faces/client/files/mod.ts";
 import { restoreItems } from "../../faces/client/restore/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { ok } from "../support/lux9_command.ts";
 import { liveNode } from "../../services/testing/live_node.ts";
 import { mustRun } from "../interop/command.ts";
@@ -90,11 +91,10 @@ Deno.test("history by actions, and restores with each user's rights", async (t) 
         const deleted = await me.actions(top, true);
         assert.deepEqual(deleted.map(summary), [`removed 3 ${top}/album`]);
         const { versions: [version] } = await fullHistoryOf(me.tree, `${top}/album/sub/c`);
-        assert.deepEqual([await me.tree.readText(version.source), version.node, version.size], [
-          "old",
-          Deno.hostname(),
-          3,
-        ]);
+        assert.deepEqual(
+          [await me.tree.readText(version.source), version.node, version.size],
+          ["old", Deno.hostname(), 3],
+        );
         const items = itemsOf(deleted[0]);
         const { counts, undo } = await restoreItems(me, { items });
         assert.deepEqual([counts.create, counts.skipped, await me.actions(top, true)], [5, 0, []]);
@@ -145,6 +145,8 @@ Deno.test("history by actions, and restores with each user's rights", async (t) 
     await assert.rejects(restoreItems(await rig.scoped("/data", false), { items }), { errno: Errno.EACCES });
   });
 
+  if (IS_SHORT) return;
+
   await t.step(
     "a deleted file is found behind hundreds of changes, and follows its renamed folder",
     async () => {
@@ -191,7 +193,7 @@ Deno.test("history by actions, and restores with each user's rights", async (t) 
   });
 });
 
-Deno.test("a restore ends when the synced folder has the files, or says why not", async (t) => {
+slow.test("a restore ends when the synced folder has the files, or says why not", async (t) => {
   await using rig = await start();
   const { node, owner, disk } = rig;
   const phone = await rig.scoped("/data");
@@ -208,11 +210,10 @@ Deno.test("a restore ends when the synced folder has the files, or says why not"
       await t.step(`${who} deletes /data/photos${below}`, async () => {
         await me.remove(`/data/photos${below}`);
         const { problem, skipped } = await restoreItems(me, await lastDeleted());
-        assert.deepEqual([problem, skipped, [...Deno.readDirSync(`${disk}/album`)].length], [
-          undefined,
-          [],
-          120,
-        ]);
+        assert.deepEqual(
+          [problem, skipped, [...Deno.readDirSync(`${disk}/album`)].length],
+          [undefined, [], 120],
+        );
       });
     }
   }
@@ -229,7 +230,7 @@ Deno.test("a restore ends when the synced folder has the files, or says why not"
 });
 
 for (const kind of ["backed-up", "thin"]) {
-  Deno.test(`restore points of a ${kind} folder`, async (t) => {
+  slow.test(`restore points of a ${kind} folder`, async (t) => {
     await using rig = await start();
     const { node, owner, disk, lux9 } = rig;
     const film = crypto.randomUUID().repeat(60_000);
@@ -246,10 +247,10 @@ for (const kind of ["backed-up", "thin"]) {
 
     await t.step("a token sees only its scopes", async () => {
       const top = point.source.slice(0, -"/films".length);
-      assert.deepEqual([point.files, (await restorePointsOf(owner.tree, path)).points[0].files], [
-        undefined,
-        3,
-      ]);
+      assert.deepEqual(
+        [point.files, (await restorePointsOf(owner.tree, path)).points[0].files],
+        [undefined, 3],
+      );
       assert.deepEqual((await phone.files.list(top)).entries.map(({ name }) => name), ["films"]);
       const stranger = await rig.scoped("/data");
       assert.deepEqual((await stranger.files.list("/restore-points")).entries, []);
@@ -267,10 +268,10 @@ for (const kind of ["backed-up", "thin"]) {
           await order(node.client, ["scan", folder], "/folders.ctl");
           const request = { items: me === phone ? items : itemsOf((await me.actions(path, true))[0]) };
           const { counts, problem } = await restoreItems(me, request);
-          assert.deepEqual([counts, problem], [
-            { create: 1, replace: 0, remove: 0, kept: 0, skipped: 0 },
-            undefined,
-          ]);
+          assert.deepEqual(
+            [counts, problem],
+            [{ create: 1, replace: 0, remove: 0, kept: 0, skipped: 0 }, undefined],
+          );
           assert.ok(Deno.readTextFileSync(`${folder}/films/film`) === film);
         }
       },
@@ -310,11 +311,10 @@ for (const kind of ["backed-up", "thin"]) {
       // A later point may have caught the edit that was taken back.
       const { source } = (await restorePointsOf(owner.tree, path)).points.at(-1)!;
       const { skipped, problem } = await restoreItems(owner, { items: [{ path, source }] });
-      assert.deepEqual([skipped, problem, Deno.readTextFileSync(`${folder}/films/notes`)], [
-        [],
-        undefined,
-        "films/notes",
-      ]);
+      assert.deepEqual(
+        [skipped, problem, Deno.readTextFileSync(`${folder}/films/notes`)],
+        [[], undefined, "films/notes"],
+      );
     });
     await t.step(
       "without the folder, only the volume is restored, and the report says so",

@@ -131,7 +131,7 @@ Deno.test("1,000 clients ask for 8 MiB at once, and half of them never read it",
 
 Deno.test("1,000 clients announce a Twrite of 8 MiB and send half of it", async () => {
   // Poisoning would fill the 8 MiB of each client that leaves, 8 GB in all, which the node otherwise hardly touches.
-  // `stalled_test.ts` frees such buffers with poison.
+  // `stalled_slow_test.ts` frees such buffers with poison.
   await using crowd = await gather({ env: { [POISON_VARIABLE]: "0" } });
   const { node, clients } = crowd;
   const half = new Uint8Array(FILE_BYTES / 2);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { computingNode, whyNot } from "../translators/computing_node.ts";
+import { slow } from "../support/form.ts";
 import { TestNode } from "../support/node.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { text } from "../support/read_tree.ts";
@@ -36,7 +37,7 @@ Deno.test("put, cp, mv and get take many sources, and go on after one that fails
   assert.match(said, /^.*missing.*\n.*other\/a is left out.*\nexit 1\n.*not a directory.*\nexit 2\n1\n2\n$/);
 });
 
-Deno.test("volume import takes gzip, holes and names in Latin-1, and export gives the names back", async () => {
+slow.test("volume import takes gzip, holes and names in Latin-1, and export gives the names back", async () => {
   await using node = await TestNode.start();
   await shell(
     node,
@@ -56,7 +57,7 @@ Deno.test("volume import takes gzip, holes and names in Latin-1, and export give
 const reason = whyNot();
 if (reason) console.log(`SKIP recipes over several files: ${reason}`);
 
-Deno.test("a recipe reads each of its files as it was saved, and its reader sees the notes", {
+slow.test("a recipe reads each of its files as it was saved, and its reader sees the notes", {
   ignore: reason !== undefined,
 }, async () => {
   await using computing = await computingNode(["sha256"], {

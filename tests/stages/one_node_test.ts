@@ -5,6 +5,7 @@ import { lockHome } from "../../node/home/lock.ts";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { idsOf } from "../advice/remedies.ts";
 import { FolderNode, numbered } from "../folders/synced_folder.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { lux9, ok, run } from "../support/lux9_command.ts";
 
 Deno.test("from a folder to a vault", async (t) => {
@@ -43,6 +44,8 @@ Deno.test("from a folder to a vault", async (t) => {
     assert.equal(await node.read("/vol/back/f1/old/0.txt"), "unnoticed");
     assert.equal(await node.read("/vol/back/f1/open"), "written");
   });
+
+  if (IS_SHORT) return;
 
   await t.step("so does a snapshot", async () => {
     Deno.writeTextFileSync(`${scratch}/outside`, "unnoticed again");

@@ -7,17 +7,14 @@ const FORM = Deno.env.get("LUX9_TEST_FORM");
 /** Whether the slow tests and steps of a file are left out. */
 export const IS_SHORT: boolean = FORM === "short";
 
-/** `Deno.test` for a test that the short form leaves out. The file's other tests must still check its main promise. */
-export const slowTest = (IS_SHORT ? () => {} : Deno.test) as typeof Deno.test;
-
-/** Runs a step that the short form leaves out, so no other step may depend on it. */
-export async function slowStep(
-  t: Deno.TestContext,
-  name: string,
-  run: (t: Deno.TestContext) => void | Promise<void>,
-): Promise<void> {
-  if (!IS_SHORT) await t.step(name, run);
+/**
+ * Leaves a test or a step out of the short form: `slow.test(name, run)` for `Deno.test`, and otherwise as in
+ * `await slow(t.step)(name, run)`. The rest of the file must still check its main promise, and must not depend on what is left out.
+ */
+export function slow<Declare>(declare: Declare): Declare {
+  return IS_SHORT ? (() => {}) as Declare : declare;
 }
+slow.test = slow(Deno.test);
 
 /** The cases of a test: `short` in the short form, and otherwise `slow` as well. */
 export function withSlow<T>(short: readonly T[], slow: readonly T[]): readonly T[] {

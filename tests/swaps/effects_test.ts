@@ -4,6 +4,7 @@ import { NineError, O, QueueReader, type RemoteFile, Tree } from "../../9p/mod.t
 import { pause } from "../../lib/async/pause.ts";
 import { Random } from "../fuzz/random.ts";
 import { type HostingNode, hostingNode } from "../../services/hosting/testing/hosting.ts";
+import { slow } from "../support/form.ts";
 import { seeds } from "../support/seeds.ts";
 import { until } from "../support/slowness.ts";
 
@@ -141,11 +142,11 @@ function unlessTimeout(thrown: NineError | DOMException): undefined {
   if (thrown.name !== "TimeoutError" && thrown.code !== "EINTR") throw thrown;
 }
 
-Deno.test("time-outs, flushes, swaps and idle stops lose no job and repeat no write", async (t) => {
+slow.test("time-outs, flushes, swaps and idle stops lose no job and repeat no write", async (t) => {
   for (const seed of seeds(1, 10)) await t.step(`seed ${seed}`, () => mix(seed));
 });
 
-Deno.test("a server's effects across a swap", async (t) => {
+slow.test("a server's effects across a swap", async (t) => {
   await using node = await nodeWithServer();
 
   await t.step("a finite stream goes on or fails, and a slow read is not repeated", async () => {

@@ -9,6 +9,7 @@ import { order } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import { KEPT_DIRECTORY } from "../../state/store/thin_rows.ts";
 import { settle, SyncedFolder } from "../folders/synced_folder.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { assertBytes } from "../support/assert_bytes.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
@@ -130,6 +131,8 @@ Deno.test("thin folders", async (t) => {
     });
     assertBytes(fs.readFileSync(f.at("a")), photo);
   });
+
+  if (IS_SHORT) return;
 
   await t.step("what Lux9 replaces or deletes stays in history until it is purged", async () => {
     const { f, photo, path } = await withPhoto();

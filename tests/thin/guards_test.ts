@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { mustRun } from "../interop/command.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
+import { slow } from "../support/form.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { until } from "../support/slowness.ts";
@@ -39,7 +40,7 @@ Deno.test("a thin folder replaces a cache limit, and its vault can be removed wi
     assert.equal(code, 0);
   }));
 
-Deno.test({
+slow.test({
   name: `a thin copy in a mesh${missing ? ` (${missing})` : ""}`,
   ignore: missing !== undefined,
   async fn(t) {

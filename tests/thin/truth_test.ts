@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { IS_SHORT } from "../support/form.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 
@@ -46,19 +47,19 @@ Deno.test("commands tell the truth about a thin folder", (t) =>
       await run("folder", "scan", photos);
       assert.match(await run("history", "/data/a.jpg"), /^[^(]*\n.*\(not kept on this node\)\n$/);
       for (
-        const words of [["restore", "/data/a.jpg"], ["snapshot", "restore", "data", "monday"], [
-          "snapshot",
-          "restore",
-          "data",
-          "monday",
-          "b.jpg",
-        ]]
+        const words of [
+          ["restore", "/data/a.jpg"],
+          ["snapshot", "restore", "data", "monday"],
+          ["snapshot", "restore", "data", "monday", "b.jpg"],
+        ]
       ) {
         assert.match((await attempt(...words)).err, /Nothing was restored/);
       }
       assert.ok(await isInVolume(`${photos}/a.jpg`, "/data/a.jpg"));
       assert.match(await run("volume", "verify", "data"), /earlier versions, which is normal.*\nNo problems/);
     });
+
+    if (IS_SHORT) return;
 
     await t.step("a revert leaves a file in place whose old version nobody has", async () => {
       // The node may still have the version that was just read in its memory.

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { VERSION } from "../../cli/version.ts";
 import { DatabaseSync } from "node:sqlite";
 import { FORMAT, formatOf } from "../../state/store/mod.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { until } from "../support/slowness.ts";
@@ -48,6 +49,8 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
       assert.match(stopped!.reason!, /9\.1\.1 failed on .*broken at load/);
       assert.equal((await node.status()).pid, node.pid);
     });
+
+    if (IS_SHORT) return;
 
     await t.step(
       "an aborted trial goes back with its writes, its settings and the old format",

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
 import { isEvicted } from "../../faces/client/files/mod.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { bytesIn, countFetches, MB } from "./cache_gauges.ts";
 import { startNode } from "./vault_node.ts";
@@ -49,6 +50,8 @@ Deno.test("a synced folder on a bounded volume", async (t) => {
     assert.ok(await isEvicted(client, "/data/photos/small1"));
     fetches.take();
   });
+
+  if (IS_SHORT) return;
 
   await t.step(
     "fetches nothing for a touch, a rename, a replacement, a restart or a lost index",

@@ -6,6 +6,7 @@ import { type Copy, World } from "../../services/vaults/exchange/testing/vaults.
 import { folderName } from "../../services/vaults/store/mod.ts";
 import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { run } from "../interop/command.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
@@ -154,6 +155,8 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     await bucket.update(copy);
     assert.deepEqual((await bucket.restored()).dump(), copy.dump());
   });
+
+  if (IS_SHORT) return;
 
   await t.step("pages, silence, a wrong clock and another region", async () => {
     await using bucket = inBucket(server);

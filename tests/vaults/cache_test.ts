@@ -4,6 +4,7 @@ import type { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { readdirSync, renameSync, statSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { startNode, type VaultNode } from "./vault_node.ts";
 import { lux9 } from "../support/lux9_command.ts";
@@ -52,6 +53,8 @@ Deno.test("a volume that is larger than its bound", async (t) => {
     assert.ok(peak < 20 * MB, `${peak} bytes in packs`);
     await until("the packs fit the bound", () => packBytes() < 8.5 * MB);
   });
+
+  if (IS_SHORT) return;
 
   await t.step("keeps pins, texts and the last used without the vault, and writers wait for it", async () => {
     await on("volume", "pin", "/data/trip");
@@ -138,7 +141,7 @@ Deno.test("a volume that is larger than its bound", async (t) => {
   });
 });
 
-Deno.test("a write goes on although the contents around it fill the cache", async () => {
+slow.test("a write goes on although the contents around it fill the cache", async () => {
   await using node = await startNode();
   const film = randomBytes(4 * MB);
   Deno.writeFileSync(`${node.home}/a/film`, film);
@@ -150,7 +153,7 @@ Deno.test("a write goes on although the contents around it fill the cache", asyn
   await expect(node, "/data/film", film);
 });
 
-Deno.test("a patch reaches the vault although it moves the cuts of evicted contents", async () => {
+slow.test("a patch reaches the vault although it moves the cuts of evicted contents", async () => {
   await using node = await startNode();
   // Equal bytes are cut at fixed distances, so the new cuts never meet the old ones.
   const image = randomBytes(9 * MB).fill(255, 0, 8 * MB);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { BoundedWorld, contentOf, type Member } from "./bounded_world.ts";
 import { snapshotsDigest } from "../../services/vaults/job/mod.ts";
+import { slow } from "../support/form.ts";
 
 const NOW = { checkpoints: "now" } as const;
 
@@ -13,7 +14,7 @@ async function evicted(member: Member, name: string, size: number) {
   assert.ok(member.copy.store.index.counts().contentBytes < 50_000);
 }
 
-Deno.test("a kill at each step of evicting, and of freeing", async () => {
+slow.test("a kill at each step of evicting, and of freeing", async () => {
   await using all = new BoundedWorld();
   const one = await all.add(true);
   await evicted(one, "kept", 700_000);
@@ -41,12 +42,14 @@ Deno.test("a kill at each step of evicting, and of freeing", async () => {
   assert.ok(all.bytes < 1e6 + steps * 25_000, `${all.bytes} bytes are left`);
 });
 
-Deno.test("a pack goes when all claimants have released it, unless a record uses it again", async () => {
+slow.test("a pack goes when all claimants have released it, unless a record uses it again", async () => {
   await using all = new BoundedWorld();
   const one = await all.add(true);
   const other = await all.add(true);
   const forgetAll = async (name: string) => {
-    for (const member of [one, other, one, other, one]) await member.purge(name).then(() => member.update());
+    for (const member of [one, other, one, other, one]) {
+      await member.purge(name).then(() => member.update());
+    }
     for (const member of [one, other]) await member.copy.store.collect();
   };
   await evicted(one, "photo", 2e6);

@@ -4,6 +4,7 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { GUEST_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 
@@ -75,6 +76,8 @@ interopTest("a guest changes the files, but not their backup", await networkMiss
     for (const node of [owner, guest]) await node.run("vault", "rm", "plans", disk);
   });
 
+  if (IS_SHORT) return;
+
   await t.step("a member stores its changes", async () => {
     await put(guest, "idea", "from the guest");
     await guest.run("vault", "sync");
@@ -115,7 +118,7 @@ interopTest("a guest changes the files, but not their backup", await networkMiss
   });
 });
 
-interopTest(
+slow(interopTest)(
   "the owner takes back a vault whose key a guest has set under 0.3.0, and the guest keeps its claim",
   await networkMissing() ?? await releaseMissing(GUEST_RELEASE),
   async () => {

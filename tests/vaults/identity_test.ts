@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { cpSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import type { VaultRow } from "../../services/vaults/mod.ts";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { startNode, type VaultNode } from "./vault_node.ts";
@@ -74,6 +75,8 @@ Deno.test("the vault of a bounded volume under several addresses", async (t) => 
     assert.ok(photo.equals(await client.readFile("/data/photo")));
   });
 
+  if (IS_SHORT) return;
+
   await t.step("the advice for a pin that is gone removes it", async () => {
     await on("volume", "pin", "/data/later");
     await client.remove("/data/later");
@@ -98,7 +101,7 @@ Deno.test("the vault of a bounded volume under several addresses", async (t) => 
   });
 });
 
-Deno.test("two disks take turns at one mount point", async () => {
+slow.test("two disks take turns at one mount point", async () => {
   await using node = await startNode();
   const { on, usb, key } = node;
   const drawer = `${usb}-drawer`;

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, globSync, rmSync, statSync } from "node:fs";
+import { slow } from "../support/form.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 import { randomBytes } from "node:crypto";
@@ -94,7 +95,7 @@ Deno.test("a folder comes back from a restore point without a node", (t) =>
     });
   }));
 
-Deno.test("vault commands in a home whose node is stopped", (t) =>
+slow.test("vault commands in a home whose node is stopped", (t) =>
   inFolder(async (top) => {
     const home = ["--home", `${top}/home`];
     const add = async (...words: string[]): Promise<string | undefined> =>

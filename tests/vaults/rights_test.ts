@@ -1,6 +1,7 @@
 /** A folder's owners, ACLs and gaps, through a vault and back. */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
+import { slow } from "../support/form.ts";
 import { inFolder, lux9 } from "../support/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 
@@ -79,7 +80,7 @@ Deno.test("owners, mode bits and ACLs come back from a vault", { ignore }, (t) =
     });
   }));
 
-Deno.test("a point stores its gaps, and history and restore show them", (t) =>
+slow.test("a point stores its gaps, and history and restore show them", (t) =>
   inFolder(async (top) => {
     const sh = (script: string) => execFileSync("sh", ["-ec", script], { cwd: top });
     await using node = await startNode();

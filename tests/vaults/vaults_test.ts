@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
+import { slow } from "../support/form.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 
@@ -31,7 +32,7 @@ Deno.test("damaged contents fail a vault, and purged ones do not", async () => {
   assert.match(err, /^.*same disk as the files.*\n$/);
 });
 
-Deno.test("a vault's volumes are told apart by more than their names", async (t) => {
+slow.test("a vault's volumes are told apart by more than their names", async (t) => {
   await using node = await startNode();
   const { on, fails, usb, key } = node;
   await node.write("/data/note", "mine");
@@ -66,7 +67,7 @@ Deno.test("a vault's volumes are told apart by more than their names", async (t)
   });
 });
 
-Deno.test("a disk with an older state gets the later snapshots too", async () => {
+slow.test("a disk with an older state gets the later snapshots too", async () => {
   await using node = await startNode();
   const { on, usb, key } = node;
   await node.write("/data/note", "first");
@@ -113,7 +114,7 @@ Deno.test("damage that a restore finds is reported, and repaired by the next upd
   assert.match((await lux9("vault", "check", ...key, "--home", node.home)).out, /can be restored/);
 });
 
-Deno.test("a vault inside a synced folder of its volume is refused, unless it is ignored", async () => {
+slow.test("a vault inside a synced folder of its volume is refused, unless it is ignored", async () => {
   await using node = await startNode();
   const photos = Deno.makeTempDirSync({ prefix: "lux9-photos-" });
   try {
@@ -130,7 +131,7 @@ Deno.test("a vault inside a synced folder of its volume is refused, unless it is
   }
 });
 
-Deno.test("a synced folder around a vault of its volume is refused, unless it ignores the vault", async () => {
+slow.test("a synced folder around a vault of its volume is refused, unless it ignores the vault", async () => {
   await using node = await startNode();
   const photos = Deno.makeTempDirSync({ prefix: "lux9-photos-" });
   try {
@@ -144,7 +145,7 @@ Deno.test("a synced folder around a vault of its volume is refused, unless it ig
   }
 });
 
-Deno.test("sync says that it has repaired a missing object", async () => {
+slow.test("sync says that it has repaired a missing object", async () => {
   await using node = await startNode();
   await node.client.writeFile("/data/photo", randomBytes(2_000_000));
   await node.on("vault", "add", "data", node.usb, ...node.key);

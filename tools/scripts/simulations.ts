@@ -17,7 +17,7 @@ export const SIMULATIONS: Scripts = {
     description:
       "200 schedules of an application and file writers on three nodes in memory, and 5 on real nodes with one of the previous release; LUX9_SEED is the first",
     command:
-      "LUX9_SCHEDULES=200 deno test -A --no-check servers/documents/model_test.ts && LUX9_SCHEDULES=5 deno test -A --no-check tests/documents/model_test.ts",
+      "LUX9_SCHEDULES=200 deno test -A --no-check servers/documents/model_test.ts && LUX9_SCHEDULES=5 deno test -A --no-check tests/documents/model_slow_test.ts",
   },
   "members": {
     description:

@@ -82,7 +82,7 @@ export const SUITES: Scripts = {
   },
   "webdav-clients": {
     description: "litmus, and 5,000 files in and out with rclone, cadaver, davfs2 and gvfs",
-    command: "LUX9_DAV_FILES=5000 deno test -A --no-check tests/webdav/clients_test.ts",
+    command: "LUX9_DAV_FILES=5000 deno test -A --no-check tests/webdav/clients_slow_test.ts",
   },
   "mesh-lab": {
     description:

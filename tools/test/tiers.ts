@@ -3,7 +3,7 @@
 export interface Tier {
   /** Whether formatting, lint, types and imports are checked, and copies are simulated. */
   readonly checks: boolean;
-  /** `short` leaves out each `slowTest`, `whole` has them, and `long` also lets random tests try more. See tests/support/form.ts. */
+  /** `short` leaves out the tests that are marked `slow`, `whole` has them, and `long` also lets random tests try more. See tests/support/form.ts. */
   readonly form: "short" | "whole" | "long";
   /** A job that still runs after this long hangs, whatever it prints, and fails. */
   readonly jobMsMax: number;

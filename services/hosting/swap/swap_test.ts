@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { O } from "../../../9p/mod.ts";
 import { STOP_MS } from "../../../lib/supervisor/mod.ts";
 import { which } from "../../../tests/interop/command.ts";
+import { slow } from "../../../tests/support/form.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { type HostingNode, hostingNode } from "../testing/hosting.ts";
 import { counterSource } from "./testing/counter.ts";
@@ -109,7 +110,7 @@ Deno.test("swap: a server with its state in memory", async (t) => {
   });
 });
 
-Deno.test("swap: a server and its configuration", async (t) => {
+slow.test("swap: a server and its configuration", async (t) => {
   await using node = await hostingNode();
   const module = (version: string, more = "") =>
     node.source(`${version}.ts`, counterSource(version, { more }));
@@ -175,7 +176,7 @@ Deno.test("swap: a server and its configuration", async (t) => {
   });
 });
 
-Deno.test("spare: it has the newest secret, and a restart does not use it", async () => {
+slow.test("spare: it has the newest secret, and a restart does not use it", async () => {
   await using node = await hostingNode();
   const source = 'import { files } from "lux9"; export default ({ secrets }) => files({ key: secrets.key });';
   await node.order("secret", "key", '"old"');
@@ -198,7 +199,7 @@ Deno.test("spare: it has the newest secret, and a restart does not use it", asyn
   assert.notEqual((await node.order("restart", "c")).pid, second);
 });
 
-Deno.test("swap: a server with a state folder", async (t) => {
+slow.test("swap: a server with a state folder", async (t) => {
   await using node = await hostingNode();
   const module = (version: string, more = "") =>
     node.source(`${version}.ts`, counterSource(version, { isDurable: true, more }));
@@ -253,47 +254,45 @@ Deno.test("swap: a server with a state folder", async (t) => {
   });
 });
 
-Deno.test(
-  "swap: a program keeps its open files, also when its successor is broken",
-  { ignore: !which("diod") },
-  async () => {
-    await using node = await hostingNode();
-    const folder = await Deno.makeTempDir({ prefix: "lux9-diod-" });
-    await using stack = new AsyncDisposableStack();
-    stack.defer(() => Deno.remove(folder, { recursive: true }));
-    Deno.writeTextFileSync(`${folder}/file`, "text");
-    const exec = [
-      which("diod")!,
-      "-f",
-      "-n",
-      "-N",
-      "-c",
-      "/dev/null",
-      "--rfdno",
-      "0",
-      "--wfdno",
-      "1",
-      "-e",
-      folder,
-    ];
-    await node.order("add", "c", {
-      exec,
-      aname: folder,
-      at: "/c",
-      grants: { write: [folder] },
-    });
-    await using file = await node.client.open("/c/file");
-    await assert.rejects(
-      node.order("swap", "c", { exec: ["/bin/false"] }),
-      /not swapped: exited with code 1/,
-    );
-    const { source, pauseMs } = await node.order("swap", "c", { exec: [...exec, "-t", "2"] });
-    assert.match(source, /-t 2$/);
-    assert.ok(pauseMs < STOP_MS, "diod had to be killed: after SIGTERM, it waits for the end of its input");
-    assert.equal(text(await file.readBytes(0, 100)), "text");
-    assert.equal(
-      await stepsOf(node),
-      "load hold save stop switch failed return load hold save stop switch swapped",
-    );
-  },
-);
+slow.test("swap: a program keeps its open files, also when its successor is broken", {
+  ignore: !which("diod"),
+}, async () => {
+  await using node = await hostingNode();
+  const folder = await Deno.makeTempDir({ prefix: "lux9-diod-" });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  Deno.writeTextFileSync(`${folder}/file`, "text");
+  const exec = [
+    which("diod")!,
+    "-f",
+    "-n",
+    "-N",
+    "-c",
+    "/dev/null",
+    "--rfdno",
+    "0",
+    "--wfdno",
+    "1",
+    "-e",
+    folder,
+  ];
+  await node.order("add", "c", {
+    exec,
+    aname: folder,
+    at: "/c",
+    grants: { write: [folder] },
+  });
+  await using file = await node.client.open("/c/file");
+  await assert.rejects(
+    node.order("swap", "c", { exec: ["/bin/false"] }),
+    /not swapped: exited with code 1/,
+  );
+  const { source, pauseMs } = await node.order("swap", "c", { exec: [...exec, "-t", "2"] });
+  assert.match(source, /-t 2$/);
+  assert.ok(pauseMs < STOP_MS, "diod had to be killed: after SIGTERM, it waits for the end of its input");
+  assert.equal(text(await file.readBytes(0, 100)), "text");
+  assert.equal(
+    await stepsOf(node),
+    "load hold save stop switch failed return load hold save stop switch swapped",
+  );
+});

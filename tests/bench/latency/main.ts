@@ -23,7 +23,7 @@ const ROWS: readonly Row[] = [
   {
     name: "p99 beside a stalled client",
     msMax: 50,
-    file: "tests/scenarios/stalled_test.ts",
+    file: "tests/scenarios/stalled_slow_test.ts",
     filter: "again and again and never reads",
   },
   { name: "median beside a polled client", msMax: 10, file: "9p/server/eager/socket_test.ts" },

@@ -9,6 +9,7 @@ import { interopTest } from "../interop_test_case.ts";
 import { workThroughCrashes } from "./crashes.ts";
 import { isFree, LockJob } from "./lock_job.ts";
 import { mountOwn, Rig, rigMissing, sh } from "./rig.ts";
+import { slow } from "../../support/form.ts";
 import { eventually } from "../../support/slowness.ts";
 
 const missing = rigMissing();
@@ -21,7 +22,7 @@ interopTest(
   },
 );
 
-interopTest("fuse: never stuck", missing, async (t) => {
+slow(interopTest)("fuse: never stuck", missing, async (t) => {
   await using rig = await Rig.start();
   await using patient = await rig.mount("--wait", "3600");
   await using hasty = await rig.mount("--wait", "0", "--aname", "/volume");
@@ -186,7 +187,7 @@ interopTest("fuse: never stuck", missing, async (t) => {
   });
 });
 
-interopTest("fuse: removals, binds and changes through them reach the cache", missing, async () => {
+slow(interopTest)("fuse: removals, binds and changes through them reach the cache", missing, async () => {
   await using rig = await Rig.start();
   await using mount = await rig.mount();
   const inMount = (script: string) => sh(`cd "$1"; ${script}`, mount.directory);

@@ -1,6 +1,7 @@
 /** A good and a bad text, saved into each kind of checked file, by each common program and through both mounts. */
 import assert from "node:assert/strict";
 import { O, Tree } from "../../../9p/mod.ts";
+import { IS_SHORT } from "../../support/form.ts";
 import { until } from "../../support/slowness.ts";
 import { run } from "../command.ts";
 import { interopTest } from "../interop_test_case.ts";
@@ -106,6 +107,8 @@ interopTest("fuse: a refused save loses nothing", rigMissing("vim"), async (t) =
     await assert.rejects(tree.remove("/docs/edit/d.json"), { code: "EBUSY" });
     await file.write(0, new TextEncoder().encode(KINDS.at(-1)!.good("second")));
   });
+
+  if (IS_SHORT) return;
 
   for (const way of ["the own mount", "9pfuse"]) {
     const missing = way === "9pfuse" ? ninepfuseMissing() : undefined;

@@ -4,6 +4,7 @@ import { readFile, stat } from "node:fs/promises";
 import { interopTest } from "../interop_test_case.ts";
 import { mountFuse, ninepfuseMissing } from "../ninepfuse.ts";
 import { KINDS, Rig, rigMissing, sh } from "./rig.ts";
+import { IS_SHORT } from "../../support/form.ts";
 
 /**
  * As `DiskFileSystemProvider` of VS Code: it only logs an error of fdatasync, and reports one of close. In Python, since
@@ -45,6 +46,8 @@ interopTest("fuse: views that write back", rigMissing("vim", "gzip", "python3"),
     assert.match(why, /line 2, column 14/);
     assert.match(await run(`cat .${/\/x\/@refused\/\S+/.exec(why)![0]}`), /"port": 80 80/);
   });
+
+  if (IS_SHORT) return;
 
   await t.step(
     "VS Code's save works, its refusal shows, and a change of the source shows in mtime",

@@ -14,7 +14,7 @@ import { networkMissing } from "../network.ts";
 import { formVoters } from "./agreed.ts";
 
 const SEED = Number(Deno.env.get("LUX9_SEED") || 1);
-const COMMANDS = Number(Deno.env.get("LUX9_COMMANDS") || amount(8, 300));
+const COMMANDS = Number(Deno.env.get("LUX9_COMMANDS") || amount(4, 300));
 const VOLUMES = ["office", "data"];
 const FAULTS = ["cut", "stop", "kill", "pause"] as const;
 /** A fault lasts into the next command for up to this long. */

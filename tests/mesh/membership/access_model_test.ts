@@ -24,7 +24,7 @@ interopTest(
       const model = new AccessModel(lab, new Random(seed), RELEASE !== undefined);
       await model.setUp();
       try {
-        for (let step = 0; step < amount(25, 50); step++) await model.step();
+        for (let step = 0; step < amount(8, 50); step++) await model.step();
       } catch (cause) {
         throw new Error(`Seed ${seed}: ${cause.message}\n${model.done.join("\n")}`, { cause });
       }

@@ -1,6 +1,7 @@
 /** Rights stay with their nodes through renames, partitions, guests and the founder's retirement. */
 import assert from "node:assert/strict";
 import { interopTest } from "../../interop/interop_test_case.ts";
+import { IS_SHORT, slow } from "../../support/form.ts";
 import { until } from "../../support/slowness.ts";
 import { Lab, type LabNode } from "../lab.ts";
 import { networkMissing } from "../network.ts";
@@ -103,6 +104,8 @@ interopTest(
       assert.equal(await read(friend, "/agreed/secret"), undefined);
     });
 
+    if (IS_SHORT) return;
+
     await test.step("the new owner of a share decides who has it", async () => {
       await desk.run("share", "photos", "--owner", "garage");
       await shows(pi, /"sharer":"garage"/);
@@ -155,7 +158,7 @@ interopTest(
   },
 );
 
-interopTest("partitions and a stolen founder", await networkMissing(), async (test) => {
+slow(interopTest)("partitions and a stolen founder", await networkMissing(), async (test) => {
   await using lab = await Lab.start(["desk", "nas", "one", "two"]);
   const [desk, nas, one, two] = lab.nodes;
   const [recovery] = /(\w{5}-){6}\w{5}/.exec(await desk.run("mesh", "init", "lab", "--name", "desk"))!;

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { verify } from "../../../state/worker/mod.ts";
 import { TarWriter } from "../../../cli/tar/mod.ts";
+import { slow } from "../../support/form.ts";
 import { TestNode } from "../../support/node.ts";
 import { lux9, lux9Bytes } from "../../support/program.ts";
 
@@ -107,7 +108,7 @@ Deno.test("archives: GNU tar's goes into a volume and out again, and is what it 
   await Deno.remove(home, { recursive: true });
 });
 
-Deno.test("archives: attributes of any bytes, and devices", async () => {
+slow.test("archives: attributes of any bytes, and devices", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-" });
   await using node = await TestNode.start({ home });
   const value = Uint8Array.from({ length: 40_000 }, (_, i) => i * 7);
@@ -154,7 +155,7 @@ Deno.test("archives: attributes of any bytes, and devices", async () => {
   await Deno.remove(home, { recursive: true });
 });
 
-Deno.test("archives: what is bad is left out or refused, and the volume stays sound", async () => {
+slow.test("archives: what is bad is left out or refused, and the volume stays sound", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-" });
   await using node = await TestNode.start({ home });
   const parts: Uint8Array[] = [];

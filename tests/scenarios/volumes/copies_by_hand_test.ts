@@ -1,5 +1,6 @@
 /** What a person meets on the way to two copies: homes that somebody else has, folders that are none, disks that are full, and words that say what to do. */
 import assert from "node:assert/strict";
+import { slow } from "../../support/form.ts";
 import { inFolder, lux9, ok, run } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { MOUNTS } from "../../support/privileges.ts";
@@ -32,7 +33,7 @@ async function fails(code: number, args: string[], ...says: RegExp[]): Promise<s
 
 const names = (folder: string) => Array.from(Deno.readDirSync(folder), ({ name }) => name).sort();
 
-Deno.test("copies: a home that another command has is told as that, and not as one with a node", async () => {
+slow.test("copies: a home that another command has is told as that, and not as one with a node", async () => {
   await inFolder(async (folder) => {
     const a = await homeWithData(`${folder}/a`);
     const b = `${folder}/b`;
@@ -92,7 +93,7 @@ Deno.test("copies: a clone within one home, and one into the home of a node that
   });
 });
 
-Deno.test("copies: a folder that is no home is told, and nothing is written to it", async () => {
+slow.test("copies: a folder that is no home is told, and nothing is written to it", async () => {
   await inFolder(async (folder) => {
     const a = await homeWithData(`${folder}/a`);
     const docs = `${folder}/docs`;
@@ -129,7 +130,7 @@ Deno.test("copies: a folder that is no home is told, and nothing is written to i
   });
 });
 
-Deno.test("copies: words that exclude each other, and empty ones, are told", async () => {
+slow.test("copies: words that exclude each other, and empty ones, are told", async () => {
   await inFolder(async (folder) => {
     await Deno.mkdir(`${folder}/volumes`);
     const sync = ["sync", `${folder}/none`, "--home", folder];
@@ -147,7 +148,7 @@ Deno.test("copies: words that exclude each other, and empty ones, are told", asy
   });
 });
 
-Deno.test("copies: one of a thing is told as one, and who may not open /sync hears who may", async () => {
+slow.test("copies: one of a thing is told as one, and who may not open /sync hears who may", async () => {
   await inFolder(async (folder) => {
     const a = await homeWithData(`${folder}/a`);
     const b = `${folder}/b`;
@@ -170,7 +171,7 @@ Deno.test("copies: one of a thing is told as one, and who may not open /sync hea
   });
 });
 
-Deno.test("copies: a clone that fills the disk says how it goes on, its remains go from the full disk, and a home that may not be written is named", async (t) => {
+slow.test("copies: a clone that fills the disk says how it goes on, its remains go from the full disk, and a home that may not be written is named", async (t) => {
   if (!skipUnless(t.name, MOUNTS)) return;
   await inFolder(async (folder) => {
     const disk = `${folder}/disk`;

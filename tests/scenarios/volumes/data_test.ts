@@ -8,7 +8,7 @@ import { makeHome, TestNode } from "../../support/node.ts";
 import { anonymousBytes, MIB, sleep } from "../../support/process.ts";
 import { lux9 } from "../../support/program.ts";
 import { until } from "../../support/slowness.ts";
-import { amount } from "../../support/form.ts";
+import { amount, slow } from "../../support/form.ts";
 
 /** Beside the pages of Deno's own file. A Worker that stays is far above it. */
 const IDLE_BYTES_MAX = 58 * MIB;
@@ -39,7 +39,7 @@ async function isAtRest(home: string): Promise<boolean> {
   return /^isAtRest +true$/m.test(await ok(home, "volume info", "data"));
 }
 
-Deno.test("/data of a new home is a volume, made when it is first used, and kept over stops and kills", async () => {
+slow.test("/data of a new home is a volume, made when it is first used, and kept over stops and kills", async () => {
   await withHome(async (home) => {
     let qid: unknown;
     {
@@ -87,7 +87,7 @@ Deno.test("/data of a new home is a volume, made when it is first used, and kept
   });
 });
 
-Deno.test("a volume at /data that does not open is an error of who asks for it, and all else is served", async () => {
+slow.test("a volume at /data that does not open is an error of who asks for it, and all else is served", async () => {
   await withHome(async (home) => {
     {
       await using node = await startOn(home);
@@ -139,7 +139,7 @@ Deno.test("a home that has a folder data goes on with it, and its files can be i
   });
 });
 
-Deno.test("a node whose /data is a volume rests within its memory limit, also after it was written to", async () => {
+slow.test("a node whose /data is a volume rests within its memory limit, also after it was written to", async () => {
   await withHome(async (home) => {
     const check = (node: TestNode, when: string) => {
       const bytes = anonymousBytes(node.pid);

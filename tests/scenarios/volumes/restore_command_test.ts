@@ -6,6 +6,7 @@ import { Tree } from "../../../9p/mod.ts";
 import { versionsOf } from "../../../faces/client/history/mod.ts";
 import { socketOf } from "../../../node/home/mod.ts";
 import { processClaim } from "../../../node/users/mod.ts";
+import { IS_SHORT } from "../../support/form.ts";
 
 Deno.test("commands in a synced folder", async (t) => {
   await using stack = new AsyncDisposableStack();
@@ -98,6 +99,8 @@ Deno.test("commands in a synced folder", async (t) => {
     await sh(/lux9 snapshot restore.*/.exec(refusal)![0]);
     await sh("lux9 stat /data/db-wal", 1);
   });
+
+  if (IS_SHORT) return;
 
   await t.step(
     "a file that was overwritten through a symbolic link is not reported as restored",

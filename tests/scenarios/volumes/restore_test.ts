@@ -6,7 +6,7 @@ import type { Client } from "../../conformance/client.ts";
 import { jsonLines, TestNode } from "../../support/node.ts";
 import { lux9 } from "../../support/program.ts";
 import { until } from "../../support/slowness.ts";
-import { amount } from "../../support/form.ts";
+import { amount, slow } from "../../support/form.ts";
 
 const DATA = "mounts:\n  - {at: /data, volume: data}\n";
 const FILES = 400;
@@ -41,7 +41,7 @@ Deno.test("restore and diff take a time, and the restore outlasts a kill", async
   assert.equal(await run("ls", "/data"), "later\n");
 });
 
-Deno.test("restore: a folder and everything by the command line, compared, told in /log/events, and taken back", async () => {
+slow.test("restore: a folder and everything by the command line, compared, told in /log/events, and taken back", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-" });
   const run = async (...words: string[]) => {
     const { code, out, err } = await lux9(home, words);
@@ -177,7 +177,7 @@ Deno.test("restore: after kill -9 at any moment all of it is there or nothing", 
   await Deno.remove(home, { recursive: true });
 });
 
-Deno.test("restore names a removed file whose name a folder has taken", async () => {
+slow.test("restore names a removed file whose name a folder has taken", async () => {
   await using node = await TestNode.start({ yaml: DATA });
   const run = (...words: string[]) => lux9(node.home, words);
   await node.asOwner(async (client) =>

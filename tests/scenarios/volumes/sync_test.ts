@@ -1,5 +1,6 @@
 /** Copies of a volume as a person has them: cloned, changed apart, brought together, stopped in the middle, on a disk that is full. */
 import assert from "node:assert/strict";
+import { slow } from "../../support/form.ts";
 import { assertBytes } from "../../support/assert_bytes.ts";
 import { DatabaseSync } from "node:sqlite";
 import { receiveClone, type Source, verify } from "../../../state/worker/mod.ts";
@@ -102,7 +103,7 @@ Deno.test("sync: who lost a name is listed, shown and resolved until it is, what
   });
 });
 
-Deno.test("sync: a clone and its source, with nodes and without, become one tree, and conflicts are told and ended", async () => {
+slow.test("sync: a clone and its source, with nodes and without, become one tree, and conflicts are told and ended", async () => {
   await inFolder(async (folder) => {
     const [a, b] = await twoHomes(folder, 3, false);
     const yaml = "mounts: [{at: /data, volume: data}]\n";
@@ -152,7 +153,7 @@ Deno.test("sync: a clone and its source, with nodes and without, become one tree
   });
 });
 
-Deno.test("sync: killed and interrupted at any moment it goes on where it was", async () => {
+slow.test("sync: killed and interrupted at any moment it goes on where it was", async () => {
   await inFolder(async (folder) => {
     const [a, b] = await twoHomes(folder, 150);
     let kills = 0;
@@ -180,7 +181,7 @@ Deno.test("sync: killed and interrupted at any moment it goes on where it was", 
   });
 });
 
-Deno.test("sync: ^C ends the wait for a node that does not answer, and a clone that was stopped is removed as a volume is", async () => {
+slow.test("sync: ^C ends the wait for a node that does not answer, and a clone that was stopped is removed as a volume is", async () => {
   await inFolder(async (folder) => {
     const home = `${folder}/home`;
     const socket = `${folder}/silent`;
@@ -213,7 +214,7 @@ Deno.test("sync: ^C ends the wait for a node that does not answer, and a clone t
   });
 });
 
-Deno.test("sync: --watch goes on with a node that was started anew", async () => {
+slow.test("sync: --watch goes on with a node that was started anew", async () => {
   await inFolder(async (folder) => {
     const [a, b] = await twoHomes(folder, 1, false);
     const yaml = "mounts: [{at: /data, volume: data}]\n";
@@ -246,7 +247,7 @@ Deno.test("sync: --watch goes on with a node that was started anew", async () =>
   });
 });
 
-Deno.test("sync: ^C ends an exchange with a node that hangs in the middle of it", async () => {
+slow.test("sync: ^C ends an exchange with a node that hangs in the middle of it", async () => {
   await inFolder(async (folder) => {
     const [a, b] = await twoHomes(folder, 1, false);
     await using node = await TestNode.start({ home: a, yaml: "mounts: [{at: /data, volume: data}]\n" });
@@ -276,7 +277,7 @@ Deno.test("sync: ^C ends an exchange with a node that hangs in the middle of it"
   });
 });
 
-Deno.test("sync: the copies of a home write with one key, those of another home and of a copied one with others", async () => {
+slow.test("sync: the copies of a home write with one key, those of another home and of a copied one with others", async () => {
   await inFolder(async (folder) => {
     const [a, b, copied] = ["a", "b", "copied"].map((name) => `${folder}/${name}`);
     const keyOf = (home: string, volume: string) => {
@@ -313,7 +314,7 @@ Deno.test("sync: the copies of a home write with one key, those of another home 
   });
 });
 
-Deno.test("sync: one volume that cannot be opened is told, as JSON too, and the others go on", async () => {
+slow.test("sync: one volume that cannot be opened is told, as JSON too, and the others go on", async () => {
   await inFolder(async (folder) => {
     const homes = [`${folder}/a`, `${folder}/b`];
     await Deno.mkdir(homes[0]);
@@ -330,10 +331,10 @@ Deno.test("sync: one volume that cannot be opened is told, as JSON too, and the 
     assert.equal(code, 1);
     assert.match(err, /data: .*index\.sqlite is damaged/);
     const lines = out.trim().split("\n").map((line) => JSON.parse(line));
-    assert.deepEqual(lines.map(({ volume, ended }) => [volume, ended]), [["data", "failed"], [
-      "two",
-      "done",
-    ]]);
+    assert.deepEqual(lines.map(({ volume, ended }) => [volume, ended]), [
+      ["data", "failed"],
+      ["two", "done"],
+    ]);
     // A node opens it when it is first used, and tells nothing of it but its name.
     const yaml = "mounts: [{at: /two, volume: two}]\n";
     await using _ = await TestNode.start({ home: homes[1], yaml, data: "volume" });
@@ -344,7 +345,7 @@ Deno.test("sync: one volume that cannot be opened is told, as JSON too, and the 
   });
 });
 
-Deno.test("sync: a copy on demand reads from the other one while lux9 sync --watch goes on, and says what would help where it does not", async () => {
+slow.test("sync: a copy on demand reads from the other one while lux9 sync --watch goes on, and says what would help where it does not", async () => {
   await inFolder(async (folder) => {
     const a = `${folder}/a`;
     const b = `${folder}/b`;
@@ -352,7 +353,9 @@ Deno.test("sync: a copy on demand reads from the other one while lux9 sync --wat
     await Deno.mkdir(a);
     await using nodeA = await TestNode.start({ home: a, yaml });
     const bytes = new Uint8Array(5 * 1024 * 1024);
-    for (let at = 0; at < bytes.length; at += 65_536) crypto.getRandomValues(bytes.subarray(at, at + 65_536));
+    for (let at = 0; at < bytes.length; at += 65_536) {
+      crypto.getRandomValues(bytes.subarray(at, at + 65_536));
+    }
     await Deno.writeFile(`${folder}/film`, bytes);
     await Deno.writeTextFile(`${folder}/notes.md`, "words\n");
     for (const name of ["film", "notes.md"]) {

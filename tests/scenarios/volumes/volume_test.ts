@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { verify } from "../../../state/worker/mod.ts";
 import type { Client } from "../../conformance/client.ts";
+import { slow } from "../../support/form.ts";
 import { refuses } from "../../support/connect.ts";
 import { TestNode } from "../../support/node.ts";
 import { asUser, MOUNTS, UNPRIVILEGED } from "../../support/privileges.ts";
@@ -44,7 +45,7 @@ async function newHome(): Promise<string> {
   return await Deno.makeTempDir({ prefix: "lux9-" });
 }
 
-Deno.test("volumes: /data is one where lux9.yaml says so, others are made, and all are there again after a stop", async () => {
+slow.test("volumes: /data is one where lux9.yaml says so, others are made, and all are there again after a stop", async () => {
   const home = await newHome();
   {
     await using node = await TestNode.start({ home, yaml: `${DATA}  - {at: /notes, volume: notes}\n` });
@@ -121,7 +122,7 @@ Deno.test("volumes: snapshots and versions, as a person asks for them", async ()
   await Deno.remove(home, { recursive: true });
 });
 
-Deno.test("volumes: verify looks at a volume where nothing may be written, stopped or killed, and leaves it as it is", async (t) => {
+slow.test("volumes: verify looks at a volume where nothing may be written, stopped or killed, and leaves it as it is", async (t) => {
   const home = await newHome();
   const shown = await newHome();
   const put = async (name: string, ends: (node: TestNode) => Promise<void>) => {

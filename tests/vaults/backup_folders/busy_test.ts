@@ -8,6 +8,7 @@ import { restoreItems } from "../../../faces/client/restore/mod.ts";
 import { restorePointsOf } from "../../../faces/client/history/mod.ts";
 import { Errno } from "../../../os/mod.ts";
 import { which } from "../../interop/command.ts";
+import { slow } from "../../support/form.ts";
 import { skipUnless } from "../../support/skip.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
@@ -15,7 +16,7 @@ import { startNode } from "../vault_node.ts";
 /** Large enough that a write falls between two reads, even on a busy machine. */
 const SIZE = 16_000_000;
 
-Deno.test("a backup has a growing log, an unfinished copy, and its last complete version", () =>
+slow.test("a backup has a growing log, an unfinished copy, and its last complete version", () =>
   inFolder(async (top) => {
     await using node = await startNode();
     const { on, usb, key, home } = node;
@@ -59,9 +60,10 @@ Deno.test("a backup has a growing log, an unfinished copy, and its last complete
       const { source } = points.find(({ isTorn }) => isTorn)!;
       await assert.rejects(node.client.readFile(source), { errno: Errno.EIO });
       assert.match(await node.client.readText("/log/errors"), new RegExp(`disk.img is torn.*Z-${id}`));
-      const { skipped } = await restoreItems({ files: new Files(node.client), isOwner: true }, {
-        items: [{ path: "/data/copy", source: dirname(source) }],
-      });
+      const { skipped } = await restoreItems(
+        { files: new Files(node.client), isOwner: true },
+        { items: [{ path: "/data/copy", source: dirname(source) }] },
+      );
       assert.deepEqual(skipped.map(({ path }) => path), ["/data/copy/disk.img"]);
       assert.match(skipped[0].reason, /torn.*last complete version/);
       assert.equal(await on("ls", "/data/copy"), "app.log\n");
@@ -129,7 +131,7 @@ Deno.test("a file that changes through a mapping does not pass for complete", ({
   }));
 
 for (const flags of [[], ["--thin"]]) {
-  Deno.test(`a restore names a half-written file, and its last complete version ${flags}`, () =>
+  slow.test(`a restore names a half-written file, and its last complete version ${flags}`, () =>
     inFolder(async (top) => {
       await using node = await startNode();
       const { on, usb, key, home } = node;
@@ -167,11 +169,10 @@ for (const flags of [[], ["--thin"]]) {
         assert.equal(points.find(({ source }) => source.includes(id))!.isUnfinished, undefined);
         const { source } = points.find(({ isUnfinished }) => isUnfinished)!;
         assert.ok((await node.client.readFile(source)).length >= 1_500_000);
-        const { notes } = await restoreItems({ files: new Files(node.client), isOwner: true }, {
-          items: [{ path: "/data", source: dirname(source) }],
-          mode: "exact",
-          dryRun: true,
-        });
+        const { notes } = await restoreItems(
+          { files: new Files(node.client), isOwner: true },
+          { items: [{ path: "/data", source: dirname(source) }], mode: "exact", dryRun: true },
+        );
         assert.match(notes.join(), /film.mp4 is unfinished in this backup/);
       }
       await on("vault", "sync");

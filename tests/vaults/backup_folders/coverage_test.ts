@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { IS_SHORT } from "../../support/form.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 import { latest, shellIn, textsIn } from "./files.ts";
@@ -51,6 +52,8 @@ Deno.test("a backup records its folder", (t) =>
       ]);
       assert.match(await status(), /\(52 B\); leaves out 1 special file/);
     });
+
+    if (IS_SHORT) return;
 
     await t.step("a symlink to a folder outside is named, and fails nothing", async () => {
       Deno.mkdirSync(`${top}/disk`);

@@ -1,6 +1,7 @@
 /** A backup is compared with the folder as the user sees it, through its symlinks. */
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
+import { IS_SHORT } from "../../support/form.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 
@@ -27,6 +28,8 @@ Deno.test("a folder behind a symlink needs a backup", (t) =>
       await on("vault", "add", `${top}/big`, usb, "--exclude", "Films");
       await on("vault", "sync");
     });
+
+    if (IS_SHORT) return;
 
     await t.step(
       "so do a target that appears and one that is excluded, until the links are ignored",

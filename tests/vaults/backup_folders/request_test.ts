@@ -3,6 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { LAUNCHER } from "../../../os/mod.ts";
+import { slow } from "../../support/form.ts";
 import { inFolder, ok } from "../../support/lux9_command.ts";
 import { until } from "../../support/slowness.ts";
 import { shellIn, textsIn } from "./files.ts";
@@ -33,7 +34,7 @@ Deno.test("a first backup that is killed during its scan has a vault and a paper
     assert.deepEqual(textsIn(`${top}/got`), { log: "", text: "work" });
   }));
 
-Deno.test("a volume is not taken for the folder of the same name", () =>
+slow.test("a volume is not taken for the folder of the same name", () =>
   inFolder(async (top) => {
     const home = ["--home", `${top}/home`];
     shellIn(top)("mkdir data; echo work >data/results");

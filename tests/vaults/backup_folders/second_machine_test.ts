@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import { IS_SHORT, slow } from "../../support/form.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 import { latest, shellIn, textsIn } from "./files.ts";
 
-Deno.test("a restore tells two backups of one name apart by machine and date", () =>
+slow.test("a restore tells two backups of one name apart by machine and date", () =>
   inFolder(async (top) => {
     await using first = await startNode();
     await using second = await startNode();
@@ -51,6 +52,8 @@ Deno.test("a second machine changes a backup folder only with consent", (t) =>
       );
     });
 
+    if (IS_SHORT) return;
+
     await t.step(
       "a machine that takes over continues the backup, until the first one takes it back",
       async () => {
@@ -78,7 +81,7 @@ Deno.test("a second machine changes a backup folder only with consent", (t) =>
     });
   }));
 
-Deno.test("a backup that is taken over before its folder is added stays protected", () =>
+slow.test("a backup that is taken over before its folder is added stays protected", () =>
   inFolder(async (top) => {
     await using heir = await startNode();
     await using other = await startNode();

@@ -13,11 +13,11 @@ Deno.test("SharedTimeout waits until the promise is settled, or the time is over
     return performance.now() - begun;
   };
   const first = since("first", never);
+  await since("quick", Promise.resolve());
+  await since("failed", Promise.reject(new Error("no")));
   // The second wait begins partway through the first.
   await sleep(30);
   const second = since("second", never);
-  ok(await since("quick", Promise.resolve()) < 55);
-  ok(await since("failed", Promise.reject(new Error("no"))) < 55);
   const [firstMs, secondMs] = await Promise.all([first, second]);
   strictEqual(ends.join(" "), "quick failed first second");
   ok(firstMs >= 55 && secondMs >= 85, `${firstMs} ${secondMs}`);

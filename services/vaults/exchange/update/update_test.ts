@@ -11,6 +11,7 @@ import { type Copy, World } from "../testing/vaults.ts";
 import { Objects, OpenVault } from "../../objects/mod.ts";
 import { textsOf } from "../../points/testing/points.ts";
 import { refsOf } from "../../head/mod.ts";
+import { slow } from "../../../../tests/support/form.ts";
 import { nextSecond } from "../../../../tests/support/clock_ticks.ts";
 
 const bytesOf = (count: number) => new Uint8Array(randomBytes(count));
@@ -293,7 +294,7 @@ Deno.test("a rebuild that is interrupted after one of its heads is taken up by t
   assert.deepEqual((await world.restore()).problems, []);
 });
 
-Deno.test("a home outside the mesh must confirm that, and its changes stay as untrusted points", async () => {
+slow.test("a home outside the mesh must confirm that, and its changes stay as untrusted points", async () => {
   await using world = new World();
   const alpha = await world.copy();
   const members = { readers: [alpha.key], writers: [alpha.key] };
@@ -315,9 +316,12 @@ Deno.test("a home outside the mesh must confirm that, and its changes stay as un
   assert.deepEqual((await second(world)).notices, []);
 });
 
-Deno.test("a checkpoint is stored although the volume prunes its journal during the upload", async () => {
+slow.test("a checkpoint is stored although the volume prunes its journal during the upload", async () => {
   await using world = new World();
-  const alpha = await world.copy(undefined, { journal: { records: 4, bytes: 1 << 20 }, copies: { days: 0 } });
+  const alpha = await world.copy(undefined, {
+    journal: { records: 4, bytes: 1 << 20 },
+    copies: { days: 0 },
+  });
   await alpha.write("first", "1");
   await alpha.update();
   const beta = await second(world);

@@ -18,8 +18,7 @@ async function apply(node: HostingNode, servers: object, more = {}): Promise<voi
 }
 
 /** A server that converts its file to its own format, and cannot read a newer one. */
-const notesSource = (format: number, more = "") =>
-  `import { files } from "lux9";
+const notesSource = (format: number, more = "") => `import { files } from "lux9";
 export default async ({ stateFolder }) => {
   const path = stateFolder + "/notes";
   const kept = JSON.parse(await Deno.readTextFile(path).catch(() => '{"format": 1}'));

@@ -54,9 +54,10 @@ interopTest(
         until(`seed ${seed}: all converge`, async () => {
           const files = await Promise.all(trees.map((_, i) => read(i).catch(() => undefined)));
           const versions = new Set(files.map((file) => file?.$base.split(" ")[0]));
-          return versions.size === 1 && files[0] && clients.every(({ isInSync, doc }) =>
-            isInSync && isDeepStrictEqual(Automerge.getHeads(doc), Automerge.getHeads(clients[0].doc))
-          );
+          return versions.size === 1 && files[0] &&
+            clients.every(({ isInSync, doc }) =>
+              isInSync && isDeepStrictEqual(Automerge.getHeads(doc), Automerge.getHeads(clients[0].doc))
+            );
         }, WAIT_MS);
       clients[0].connect(...links[0]);
       await until("beta has the document", () => read(1).then(() => true, () => false), WAIT_MS);

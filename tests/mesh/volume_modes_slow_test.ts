@@ -74,10 +74,10 @@ interopTest(
       await lab.allMeet(30_000);
       await until("the copy is open", async () => (await hereAt(beta))?.state === "whole");
       assert.match(await beta.run("mesh", "status"), /\/data paused, .*receive-only/);
-      assert.deepEqual([await has(alpha, "/data/from-beta"), await has(beta, "/data/from-alpha")], [
-        false,
-        false,
-      ]);
+      assert.deepEqual(
+        [await has(alpha, "/data/from-beta"), await has(beta, "/data/from-alpha")],
+        [false, false],
+      );
       await isShownAtAlpha("beta has paused it");
       await beta.run("mesh", "resume", "data");
       await arrives(beta, "/data/from-alpha");

@@ -305,9 +305,9 @@ Deno.test("API: thinned history lists only moments that are whole", async () => 
     return (await json(`history?path=${path}`)).versions.length === 2;
   });
   const { versions } = await json(`history?path=${path}`);
-  assert.deepEqual([await text(`files${versions[0].source}/a`), await text(`files${versions[1].source}/a`)], [
-    "four",
-    "two",
-  ]);
+  assert.deepEqual(
+    [await text(`files${versions[0].source}/a`), await text(`files${versions[1].source}/a`)],
+    ["four", "two"],
+  );
   await text("restore", { json: { path, source: sources[2] } }, 404);
 });

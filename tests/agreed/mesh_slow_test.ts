@@ -103,8 +103,11 @@ Deno.test("/agreed in a mesh", (t) =>
       await mesh(b, "allow c /data");
       await mesh(b, "share data");
       await until("c subscribes", () => works(mesh(c, "subscribe data as=copy")), WAIT_MS);
-      await until("c reads", () =>
-        works(Promise.all([c.text("/n/b/data/secret"), c.text("/vol/copy/secret")])), WAIT_MS);
+      await until(
+        "c reads",
+        () => works(Promise.all([c.text("/n/b/data/secret"), c.text("/vol/copy/secret")])),
+        WAIT_MS,
+      );
       await assert.rejects(b.tree.writeFile(POLICY, DENY), { code: "EACCES" });
       await assert.rejects(a.tree.writeFile(POLICY, "rules: [{deny: fly}]"), { code: "EINVAL" });
       // Creating a file needs the voters, so this one must exist before the pause.
@@ -129,8 +132,7 @@ Deno.test("/agreed in a mesh", (t) =>
       await allMeet();
       await assert.rejects(c.text("/vol/copy/later"), { code: "ENOENT" });
       await a.tree.remove(POLICY);
-      await until("the copies exchange again", () =>
-        works(c.text("/vol/copy/later")), 60_000);
+      await until("the copies exchange again", () => works(c.text("/vol/copy/later")), 60_000);
     });
 
     await t.step("a voter from a backup gets a new key, and votes again", async () => {
@@ -159,8 +161,7 @@ Deno.test("/agreed in a mesh", (t) =>
       await mesh(a, "reset-voters");
       assert.ok(await fenceOf(a, "after") > fence + 1e9);
       await mesh(c, "resume");
-      await until("c is in the new era", async () =>
-        await a.text("/agreed/u") === "in the old era", WAIT_MS);
+      await until("c is in the new era", async () => await a.text("/agreed/u") === "in the old era", WAIT_MS);
     });
 
     await t.step("a reader reads; who leaves has its own folder again", async () => {
