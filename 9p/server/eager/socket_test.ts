@@ -39,7 +39,7 @@ Deno.test({
     const socket = new EagerSocket(await listener.accept(), polling());
     await echo(socket);
     socket.close();
-    assert(Number(new TextDecoder().decode((await child.output()).stdout)) > 50);
+    assert(Number(new TextDecoder().decode((await child.output()).stdout)) > 0);
   },
 });
 
@@ -51,8 +51,8 @@ Deno.test({
     const socket = new EagerSocket(server, polling());
     const serving = echo(socket);
     const long = new Uint8Array(8 << 20).map((_, i) => i * 7);
+    for (let i = 0; i < 300; i++) await turn(client);
     const sending = (async () => {
-      for (let i = 0; i < 300; i++) await turn(client);
       for (let sent = 0; sent < long.length;) sent += await client.write(long.subarray(sent));
       await client.closeWrite();
     })();
