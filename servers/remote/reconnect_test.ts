@@ -1,7 +1,8 @@
 /** What becomes of files and requests when the connection to the other side is lost. */
 import assert from "node:assert/strict";
-import { NineError, O, type RequestContext, S, Tree } from "../../9p/mod.ts";
+import { NineError, O, OTHERS_CHANGE_XATTR, type RequestContext, S, Tree } from "../../9p/mod.ts";
 import { assertTook, eventually, until } from "../../tests/support/slowness.ts";
+import { mem } from "../mem/mod.ts";
 import { chain } from "./testing/chain.ts";
 import { remote } from "./mod.ts";
 import { errno } from "../../tests/support/errno.ts";
@@ -71,10 +72,10 @@ Deno.test("remote goes on writing to a file that was created read-only, as git's
   both.comeBack();
   await file.write(1, new TextEncoder().encode("b"));
   both.dies = () => undefined;
-  assert.deepEqual([await text(there, "/object"), (await there.stat("/object")).mode], [
-    "ab",
-    S.IFREG | 0o444,
-  ]);
+  assert.deepEqual(
+    [await text(there, "/object"), (await there.stat("/object")).mode],
+    ["ab", S.IFREG | 0o444],
+  );
 });
 
 Deno.test("remote takes locks anew, and an owner who has lost one of them loses all", async () => {
@@ -135,6 +136,40 @@ Deno.test("remote never calls durable what was written before the connection was
   await assert.rejects(file.fsync(), errno("EIO"));
   await file.write(0, new Uint8Array(3));
   await file.fsync();
+
+  // A later write over the new connection does not vouch for an earlier one.
+  await file.write(0, new Uint8Array(3));
+  both.goAway();
+  both.comeBack();
+  await file.write(3, new Uint8Array(3));
+  await assert.rejects(file.fsync(), errno("EIO"));
+});
+
+Deno.test("remote lets no writer and no holder of a lock go on in a file that another replica has changed", async () => {
+  const files = mem();
+  await using both = await chain(
+    {},
+    {
+      ...files,
+      getxattr: (node, name, call) =>
+        name.startsWith(OTHERS_CHANGE_XATTR)
+          ? new TextEncoder().encode("replaced")
+          : files.getxattr(node, name, call),
+    },
+  );
+  await both.there.writeFile("/file", "ours");
+  await using writer = await both.here.open("/file", O.WRONLY);
+  await using holder = await both.here.open("/file", O.RDONLY);
+  await using reader = await both.here.open("/file", O.RDONLY);
+  assert.ok(await holder.lock({ type: "read", start: 0, length: 0, procId: 1, clientId: "me" }));
+  both.goAway();
+  await both.there.writeFile("/file", "theirs");
+  both.comeBack();
+  const into = new Uint8Array(6);
+  await assert.rejects(writer.write(0, into), errno("EIO"));
+  await assert.rejects(holder.read(0, into), errno("EIO"));
+  assert.equal(await reader.read(0, into), 6);
+  assert.equal(new TextDecoder().decode(into), "theirs");
 });
 
 Deno.test("remote fails within 3 s while the other side is away, names it, and comes back by itself", async () => {

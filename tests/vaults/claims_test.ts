@@ -42,7 +42,7 @@ slow.test("a kill at each step of evicting, and of freeing", async () => {
   assert.ok(all.bytes < 1e6 + steps * 25_000, `${all.bytes} bytes are left`);
 });
 
-slow.test("a pack goes when all claimants have released it, unless a record uses it again", async () => {
+Deno.test("a pack goes when all claimants have released it, unless a record uses it again", async () => {
   await using all = new BoundedWorld();
   const one = await all.add(true);
   const other = await all.add(true);

@@ -47,7 +47,7 @@ export interface Chain extends AsyncDisposable {
   fallSilent(): void;
 }
 
-export async function chain(options: RemoteOptions = {}): Promise<Chain> {
+export async function chain(options: RemoteOptions = {}, files = mem() as FileServer): Promise<Chain> {
   const stack = new AsyncDisposableStack();
   let isAway = false;
   let isSilent = false;
@@ -78,7 +78,6 @@ export async function chain(options: RemoteOptions = {}): Promise<Chain> {
       };
     },
   };
-  const files = mem() as FileServer;
   const behind = stack.use(await served(dying(files, chain, () => behind.cut())));
   const there = stack.use(await Tree.dial(stack.use(await served(files)).address));
   const through = stack.use(remote(connect, { name: "beta", ...options }));
