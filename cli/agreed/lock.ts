@@ -125,10 +125,10 @@ async function run(job: Job, waiter: LockWaiter, ttlMs: number, options: Options
   held.changed.subscribe(() =>
     job.tell(held.sentMs > -Infinity ? { kind: "renewed", sentMs: held.sentMs } : { kind: "lost" })
   );
-  const outcome = await job.run({ LUX9_LOCK: waiter.lock, LUX9_FENCE: `${fence}` }, {
-    ttlMs,
-    sentMs: held.sentMs,
-  });
+  const outcome = await job.run(
+    { LUX9_LOCK: waiter.lock, LUX9_FENCE: `${fence}` },
+    { ttlMs, sentMs: held.sentMs },
+  );
   if (outcome === "lost") {
     giveUp(`The lock ${visible(waiter.lock)} was lost while the command ran: ${held.trouble}`);
   }

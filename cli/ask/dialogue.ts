@@ -26,9 +26,8 @@ function linesOf({ summary, command, undo, notes, missing }: Plan, number: numbe
 export function pickedOf(plans: readonly Plan[]): number | undefined {
   progress.end();
   for (;;) {
-    const typed = prompt(`Which plan? [${
-      plans.map((_, i) => i + 1).join(", ")
-    }, or Enter for none]`)?.trim() ?? "";
+    const typed =
+      prompt(`Which plan? [${plans.map((_, i) => i + 1).join(", ")}, or Enter for none]`)?.trim() ?? "";
     if (/^(|n|no|none|q)$/i.test(typed)) return undefined;
     if (/^\d$/.test(typed) && plans[Number(typed) - 1]) return Number(typed);
   }

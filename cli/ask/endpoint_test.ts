@@ -14,11 +14,10 @@ Deno.test("endpointModel: a local server reorders the plans, and can name nothin
   const first = async (models: typeof model[]) =>
     (await planRequest("is it healthy", { models })).answer.plans[0].argv;
   assert.deepEqual([await first([]), await first([model])], [["status"], ["doctor"]]);
-  assert.deepEqual([asked.path, asked.model, asked.messages[1].content], [
-    "/v1/chat/completions",
-    "small",
-    "is it healthy",
-  ]);
+  assert.deepEqual(
+    [asked.path, asked.model, asked.messages[1].content],
+    ["/v1/chat/completions", "small", "is it healthy"],
+  );
   assert.match(JSON.stringify(asked.response_format), /"enum":\["ls",/);
 
   const failures: [() => Response, RegExp][] = [

@@ -52,10 +52,13 @@ export class Channels {
   #channel(number: number): Channel {
     const end = () => this.#send("end", number);
     return {
-      readable: new ReadableStream<Uint8Array>({
-        start: (reader) => void this.#readers.set(number, reader),
-        cancel: () => void this.#readers.delete(number),
-      }, { highWaterMark: UNREAD_BYTES_MAX, size: ({ length }) => length }),
+      readable: new ReadableStream<Uint8Array>(
+        {
+          start: (reader) => void this.#readers.set(number, reader),
+          cancel: () => void this.#readers.delete(number),
+        },
+        { highWaterMark: UNREAD_BYTES_MAX, size: ({ length }) => length },
+      ),
       writable: new WritableStream({
         write: async (bytes) => {
           for (let at = 0; at < bytes.length; at += PIECE_BYTES) {

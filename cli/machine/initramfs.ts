@@ -67,8 +67,8 @@ function initScript(folder: string): string {
   const envp = Object.entries(env).map(([name, value]) => `${name}=${onMachine(value)}`);
   return `#!${argv[0]} -Aq
 const strings = ${
-    JSON.stringify([argv, envp])
-  }.map((list) => list.map((text) => new TextEncoder().encode(text + "\\0")));
+  JSON.stringify([argv, envp])
+}.map((list) => list.map((text) => new TextEncoder().encode(text + "\\0")));
 const { of, value } = Deno.UnsafePointer;
 const [argv, envp] = strings.map((list) => BigUint64Array.of(...list.map((bytes) => value(of(bytes))), 0n));
 const execve = { parameters: ["buffer", "buffer", "buffer"], result: "i32" };

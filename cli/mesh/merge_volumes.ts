@@ -42,11 +42,15 @@ export async function mergeInto(from: CopyLocation, to: CopyLocation, ending: st
 
   async function copy(source: CopyLocation, target: CopyLocation): Promise<void> {
     await shown(async (common) => {
-      const { files, failed } = await copyTree(source, { ...target, side: wholeFiles(target.side) }, {
-        ...common,
-        preserve: "all",
-        onProgress: ({ files }, path) => progress.tell(`${added + files} files added, ${visible(path)}`),
-      });
+      const { files, failed } = await copyTree(
+        source,
+        { ...target, side: wholeFiles(target.side) },
+        {
+          ...common,
+          preserve: "all",
+          onProgress: ({ files }, path) => progress.tell(`${added + files} files added, ${visible(path)}`),
+        },
+      );
       if (failed > 0) throw new Exit("failed", `${visible(source.path)} was not copied whole`);
       added += files;
     }, { stopped: "Stopped: the same command adds the rest" });

@@ -153,10 +153,11 @@ Deno.test("mergeInto: a file gets its name only when it is whole, so a kill leav
       [Symbol.asyncDispose]: () => Promise.resolve(),
     });
   await using doomed = await Tree.dial(there.address);
-  const first = mergeInto({ side: { ...side, source }, path: "/own" }, {
-    side: remoteSide(doomed),
-    path: "/shared",
-  }, "before");
+  const first = mergeInto(
+    { side: { ...side, source }, path: "/own" },
+    { side: remoteSide(doomed), path: "/shared" },
+    "before",
+  );
   await killed.promise;
   await doomed[Symbol.asyncDispose]();
   hang.resolve(null);

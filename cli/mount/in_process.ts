@@ -38,15 +38,18 @@ async function serve(
   const direct = node.directSession();
   const checkedGroups = allowOther ? undefined : process.getgroups!();
   const own = { uid: Deno.uid()!, gid: Deno.gid()!, ownsNode: true, checkedGroups };
-  const mount = await startMount({
-    server: direct.server,
-    root: [],
-    isNode: true,
-    isLocal: true,
-    isDirect: true,
-    owners: new Owners(node.principals, own, machinePrincipals()),
-    poller: new Poller({ isShared: true }),
-  }, { folder, source: formatAddress(addressOf({ home })), allowOther, readOnly: false });
+  const mount = await startMount(
+    {
+      server: direct.server,
+      root: [],
+      isNode: true,
+      isLocal: true,
+      isDirect: true,
+      owners: new Owners(node.principals, own, machinePrincipals()),
+      poller: new Poller({ isShared: true }),
+    },
+    { folder, source: formatAddress(addressOf({ home })), allowOther, readOnly: false },
+  );
   let stopping: Promise<void> | undefined;
   const stop = () =>
     stopping ??= mount.stop().catch((thrown) => warn(reasonOf(thrown))).then(direct[Symbol.asyncDispose]);

@@ -60,20 +60,23 @@ async function history(first: string, second: string | undefined, options: Point
 }
 
 function printRows(rows: readonly (PointRow & { volume: string })[]): void {
-  printTable([
-    ["TIME", "NODE", "FILES", "SIZE", "VOLUME", "ID", ""],
-    ...rows.map((row) =>
-      [
-        momentText(row.time),
-        row.node || "-",
-        String(row.files),
-        bytesText(row.bytes),
-        row.volume,
-        row.id,
-        marksOf(row),
-      ].map(visible)
-    ),
-  ], [2, 3]);
+  printTable(
+    [
+      ["TIME", "NODE", "FILES", "SIZE", "VOLUME", "ID", ""],
+      ...rows.map((row) =>
+        [
+          momentText(row.time),
+          row.node || "-",
+          String(row.files),
+          bytesText(row.bytes),
+          row.volume,
+          row.id,
+          marksOf(row),
+        ].map(visible)
+      ),
+    ],
+    [2, 3],
+  );
   const latest = new Map(rows.map((row) => [row.volume, row]));
   for (const { id, gaps = [] } of latest.values()) {
     for (const gap of gaps) note(visible(`Point ${id}: ${pointGapText(gap)}`));

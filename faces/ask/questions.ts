@@ -105,9 +105,8 @@ function isProhibition(reading: Reading, { changes }: Plan): boolean {
   // An action soon after a "not" that belongs to no phrase: "I would prefer that you did not delete it".
   return changes &&
     plain.some(({ spelling }, at) =>
-      /^(not|never)$/.test(spelling) && !phrases.some(({ concept, places }) =>
-        places.includes(at) && concept !== "unwanted"
-      ) &&
+      /^(not|never)$/.test(spelling) &&
+      !phrases.some(({ concept, places }) => places.includes(at) && concept !== "unwanted") &&
       phrases.some(({ concept, places: [first] }) =>
         ACTIONS.test(concept) && first > at && isNear(plain.slice(at + 1, first))
       )

@@ -11,10 +11,10 @@ Deno.test("Owners shows unknown users as the mount's owner, but not as root", ()
 });
 
 Deno.test("Owners shows the files of a server's account as those of the user who owns the node", () => {
-  const principals = new Principals([["root", 0], ["www-data", 33], ["bob", 1001]], [["root", 0], [
-    "users",
-    100,
-  ]]);
+  const principals = new Principals(
+    [["root", 0], ["www-data", 33], ["bob", 1001]],
+    [["root", 0], ["users", 100]],
+  );
   const shown = (uid: number, ownsNode: boolean) => {
     const owners = new Owners(principals, { uid, gid: 7, ownsNode });
     return [

@@ -42,15 +42,18 @@ export const RESTORE_TOOL: Tool = tool(
   },
   async ({ path, source, replace, dryRun }, agent) => {
     const { files } = agent;
-    const { counts, changes, skipped, notes, problem } = await restoreItems({
-      files,
-      // Files are copied one by one, so that `lux9 mcp undo` can take each back.
-      isOwner: false,
-      async aroundCopy(path, from, change) {
-        const after = from ? (await changeable(files, from.path)).state : "absent";
-        await journaled(agent, await changeable(files, path), after, change);
+    const { counts, changes, skipped, notes, problem } = await restoreItems(
+      {
+        files,
+        // Files are copied one by one, so that `lux9 mcp undo` can take each back.
+        isOwner: false,
+        async aroundCopy(path, from, change) {
+          const after = from ? (await changeable(files, from.path)).state : "absent";
+          await journaled(agent, await changeable(files, path), after, change);
+        },
       },
-    }, { items: [{ path, source }], mode: replace ? "replace" : "missing", dryRun });
+      { items: [{ path, source }], mode: replace ? "replace" : "missing", dryRun },
+    );
     if (problem !== undefined || skipped.length > 0) {
       throw new NineError("EIO", `Not all files are back: ${JSON.stringify({ counts, problem, skipped })}`);
     }

@@ -95,12 +95,14 @@ export async function previewUndo({ session, files, journal }: Agent): Promise<U
       }
       if (restore?.before === "absent") removed.add(path);
       if (from === 0) result.undone.push(path);
-      else {result.kept.push({
+      else {
+        result.kept.push({
           path,
           reason: restore
             ? "somebody changed it during the session; it would go back to their version"
             : CHANGED,
-        });}
+        });
+      }
     } catch (thrown) {
       result.kept.push({ path, reason: reasonOf(thrown) });
     }

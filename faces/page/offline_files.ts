@@ -54,11 +54,12 @@ export function offlineFiles(): Map<string, OfflineFile> {
 function workerModules(): Map<string, string> {
   const modules = new Map([[ENTRY, ""]]);
   for (const path of modules.keys()) {
-    const code = SLIM_DOORS[path]?.map((file) =>
-      `export * from "./${relative(dirname(path), file)}";\n`
-    ).join("") ??
-      // This mode also rewrites parameter properties, and drops imports of types alone.
-      stripTypeScriptTypes(readFileSync(join(PROGRAM_ROOT, path), "utf8"), { mode: "transform" as "strip" });
+    const code =
+      SLIM_DOORS[path]?.map((file) => `export * from "./${relative(dirname(path), file)}";\n`).join("") ??
+        // This mode also rewrites parameter properties, and drops imports of types alone.
+        stripTypeScriptTypes(readFileSync(join(PROGRAM_ROOT, path), "utf8"), {
+          mode: "transform" as "strip",
+        });
     modules.set(path, code);
     for (const [, specifier] of code.matchAll(/(?:^|\*\/ )(?:import|export)\b[^;=(]*?"([^"]+)";$/gm)) {
       if (!specifier.startsWith(".")) {

@@ -34,11 +34,10 @@ sandboxTest("a program sees its binds and the system's programs, and nothing els
     const { code, output } = await runScript(script, {
       env: { GIVEN: "given", USER: "ann" },
       hidden: [`${folder}/home`],
-      binds: [{ source: folder, target: "/usr/src/new/project" }, {
-        source: folder,
-        target: "/copy",
-        readOnly: true,
-      }],
+      binds: [
+        { source: folder, target: "/usr/src/new/project" },
+        { source: folder, target: "/copy", readOnly: true },
+      ],
     });
     assert.match(
       output,

@@ -183,10 +183,12 @@ function proceed<V extends { readonly id: string }>(
     case "stop":
       return run(state, swap, "switch", nowMs);
     case "return":
-      return [{ ...state, swap: undefined }, { kind: "promote" }, { kind: "release" }, {
-        kind: "answer",
-        failure: swap.failure,
-      }];
+      return [
+        { ...state, swap: undefined },
+        { kind: "promote" },
+        { kind: "release" },
+        { kind: "answer", failure: swap.failure },
+      ];
     case "restart":
     case "switch": {
       const handOver: SwapAction[] = swap.job === "switch" ? [{ kind: "promote" }, { kind: "release" }] : [];

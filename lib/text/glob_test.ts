@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { type GlobSyntax, matchesGlob, parseGlob } from "./glob.ts";
 
-const SYNTAXES: readonly GlobSyntax[] = [{}, { escape: { atEnd: "" } }, {
-  escape: { atEnd: "\\" },
-  sets: true,
-}];
+const SYNTAXES: readonly GlobSyntax[] = [
+  {},
+  { escape: { atEnd: "" } },
+  { escape: { atEnd: "\\" }, sets: true },
+];
 
 Deno.test("the syntaxes of merge rules, policies and recipes keep their released meaning", () => {
   const cases: [pattern: string, name: string, ...matches: boolean[]][] = [

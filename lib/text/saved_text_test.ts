@@ -30,10 +30,12 @@ Deno.test("an edit with LF keeps the encoding, the mark and the line ends of the
       const saved = (text: string) => encode(text.replaceAll("\n", end));
       assert.equal(textOf(saved(before))?.text, before.replaceAll("\n", end), name);
       for (
-        const [old, now] of [["Größe\n5", "Maß\nneu\n6"], ["\n5 €\n", "\n"], ["last", "é\nend\n"], [
-          "\n\n",
-          "",
-        ]]
+        const [old, now] of [
+          ["Größe\n5", "Maß\nneu\n6"],
+          ["\n5 €\n", "\n"],
+          ["last", "é\nend\n"],
+          ["\n\n", ""],
+        ]
       ) {
         assert.deepEqual(edit(saved(before), old, now), saved(before.replace(old, now)), `${name} ${old}`);
       }

@@ -40,10 +40,10 @@ Deno.test("dhcpStep: strange answers are ignored, and a refusal or silence start
   for (let i = 0; i < 4; i++) asking = due(asking);
   assert.equal(asking.send?.request.type, TYPE.discover);
   const replugged = dhcpStep(bound().state, { kind: "link" }, 5000, 0.1);
-  assert.deepEqual([replugged.send?.request.type, replugged.state.lease?.address], [
-    TYPE.discover,
-    "10.0.0.9",
-  ]);
+  assert.deepEqual(
+    [replugged.send?.request.type, replugged.state.lease?.address],
+    [TYPE.discover, "10.0.0.9"],
+  );
 });
 
 Deno.test("decodeReply: split options are joined, and no cut-off message throws", () => {

@@ -132,9 +132,12 @@ Deno.test("a temporary file reaches the server only when it replaces a document"
   await file.write(0, bytes("good"));
   await tree.rename("/a.tmp", "/a.txt");
   await file.close();
-  assert.deepEqual([saves, texts.get("a.txt"), await namesIn(tree, "/")], [["bad", "good"], "good", [
-    "a.txt",
-  ]]);
+  assert.deepEqual(
+    [saves, texts.get("a.txt"), await namesIn(tree, "/")],
+    [["bad", "good"], "good", [
+      "a.txt",
+    ]],
+  );
 });
 
 Deno.test("a folder without documents stays read-only", async () => {

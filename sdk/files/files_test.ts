@@ -49,10 +49,10 @@ Deno.test("files passes writes on, and their errors back", async () => {
   await assert.rejects(tree.writeFile("/text", "x".repeat(40_000)), { code: "EMSGSIZE" });
   await assert.rejects(tree.writeFile("/refusing", "x"), { code: "EPERM" });
   await assert.rejects(tree.readFile("/text"), { code: "EACCES" });
-  assert.deepEqual([(await text.getattr()).mode & 0o777, (await binary.getattr()).mode & 0o777], [
-    0o200,
-    0o222,
-  ]);
+  assert.deepEqual(
+    [(await text.getattr()).mode & 0o777, (await binary.getattr()).mode & 0o777],
+    [0o200, 0o222],
+  );
 });
 
 Deno.test("a folder's items may change, and a file keeps its qid in another process", async () => {

@@ -96,9 +96,11 @@ async function finishReads({ session }: Served): Promise<Saved["reads"]> {
   for (const [number, { lateRead, handle }] of session.fids) {
     if (!lateRead || ended.has(number) || !(handle instanceof OpenFile) || handle.file.stream) continue;
     if (handle.file.isFinite) ended.set(number, { offset: lateRead.offset });
-    else {console.error(
+    else {
+      console.error(
         `The read of ${handle.path} is still running, so the next version repeats it. To make it fail instead, set isFinite: true`,
-      );}
+      );
+    }
   }
   return ended;
 }

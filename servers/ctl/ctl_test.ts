@@ -11,10 +11,10 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 Deno.test("ctl: a status file is read as it was at open, a command takes whole lines", async () => {
   const lines: string[] = [];
   let state = "first";
-  const server = ctl({
-    status: { text: () => state },
-    ctl: { command: (line) => void lines.push(line) },
-  }, { uid: "owner", gid: "owner" });
+  const server = ctl(
+    { status: { text: () => state }, ctl: { command: (line) => void lines.push(line) } },
+    { uid: "owner", gid: "owner" },
+  );
   const root = await server.attach("", call);
   const status = await server.walk(root, "status", call);
   const handle = await server.open!(status, O.RDONLY, call);
@@ -36,10 +36,10 @@ Deno.test("ctl: a status file is read as it was at open, a command takes whole l
 Deno.test("ctl: a folder by a function has what it says now, and what stays there is the same file", async () => {
   let names = ["a", "b"];
   const peer = (name: string) => [name, { state: { text: () => names.join() } }] as const;
-  const server = ctl({
-    peers: () => Object.fromEntries(names.map(peer)),
-    events: { text: () => "", isListed: false },
-  }, { uid: "owner", gid: "owner" });
+  const server = ctl(
+    { peers: () => Object.fromEntries(names.map(peer)), events: { text: () => "", isListed: false } },
+    { uid: "owner", gid: "owner" },
+  );
   const root = await server.attach("", call);
   const list = async (dir: object) =>
     (await server.list!(dir, undefined!, 0, 100, false, call)).map(({ name }) => name);

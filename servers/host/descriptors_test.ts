@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { slow } from "../../tests/support/form.ts";
 import { asUser, UNPRIVILEGED } from "../../tests/support/privileges.ts";
 import { skipUnless } from "../../tests/support/skip.ts";
 import { eventually, until } from "../../tests/support/slowness.ts";
@@ -138,7 +139,7 @@ Deno.test("without descriptors left, requests fail with EMFILE and others go on"
   assert.equal(f.read(file), "content");
 });
 
-Deno.test("all of this holds for a user without privileges", (t) => {
+slow.test("all of this holds for a user without privileges", (t) => {
   // Who runs this has none then, and what holds is seen by the tests themselves.
   if (!isRoot || !skipUnless(t.name, UNPRIVILEGED)) return;
   const cache = Deno.makeTempDirSync({ prefix: "lux9_host_deno_" });

@@ -62,14 +62,15 @@ export function host(folder: string, options: HostOptions): HostServer {
     };
 
   /** `names`: all that the operation changes, which are not reported as changes by others. */
-  const changing = <A extends unknown[], R>(
-    operation: (tree: HostTree, ...args: A) => R,
-    names: NoInfer<(...args: A) => Name[]>,
-  ) =>
-  (tree: HostTree, ...args: A): R => {
-    const own = tree.watches && names(...args);
-    return own?.length ? tree.watches!.own(own, () => operation(tree, ...args)) : operation(tree, ...args);
-  };
+  const changing =
+    <A extends unknown[], R>(
+      operation: (tree: HostTree, ...args: A) => R,
+      names: NoInfer<(...args: A) => Name[]>,
+    ) =>
+    (tree: HostTree, ...args: A): R => {
+      const own = tree.watches && names(...args);
+      return own?.length ? tree.watches!.own(own, () => operation(tree, ...args)) : operation(tree, ...args);
+    };
   const ownWrite = changing(write, eventNamesOf);
 
   function watch(tree: HostTree, dir: Dentry, watcher: Watcher): number | undefined {

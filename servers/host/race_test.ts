@@ -80,8 +80,8 @@ Deno.test("no bytes from outside are served while another program swaps a direct
   Deno.symlinkSync("../outside", `${f.folder}/link`);
   const swap = `
     const [a, b, c] = [${JSON.stringify(f.at("dir"))}, ${JSON.stringify(f.at("kept"))}, ${
-    JSON.stringify(`${f.folder}/link`)
-  }];
+      JSON.stringify(`${f.folder}/link`)
+    }];
     const end = Date.now() + 1500;
     while (Date.now() < end) { Deno.renameSync(a, b); Deno.renameSync(c, a); Deno.renameSync(a, c); Deno.renameSync(b, a); }`;
   const swapper = new Deno.Command(Deno.execPath(), { args: ["eval", swap], stderr: "inherit" }).spawn();

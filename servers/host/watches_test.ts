@@ -55,11 +55,10 @@ Deno.test("what other programs change in a watched directory is reported, by the
   Deno.openSync(served.at("d/f"), { write: true }).close();
   assert.deepEqual(await served.heard(), [{ file }], "it may have been mapped");
   Deno.renameSync(served.at("d/f"), served.at("d/ä"));
-  assert.deepEqual(await served.heard(), [{ dir, name: "f", isMoved: true }, {
-    dir,
-    name: "ä",
-    isNew: true,
-  }]);
+  assert.deepEqual(await served.heard(), [
+    { dir, name: "f", isMoved: true },
+    { dir, name: "ä", isNew: true },
+  ]);
   Deno.chmodSync(served.at("d"), 0o700);
   assert.deepEqual(await served.heard(), [{ file: dir }]);
 });

@@ -93,11 +93,11 @@ type Handle =
   & { readonly user: User };
 
 const ROOT: Node = { name: "/", path: 1 };
-const FILES: readonly Node[] = [{ name: "events", path: 2, blocks: true }, { name: "errors", path: 3 }, {
-  name: "invalidations",
-  path: 4,
-  blocks: true,
-}];
+const FILES: readonly Node[] = [
+  { name: "events", path: 2, blocks: true },
+  { name: "errors", path: 3 },
+  { name: "invalidations", path: 4, blocks: true },
+];
 const AUDIT: Node = { name: "audit", path: 5 };
 const WATCH: Node = { name: "watch", path: 6, blocks: true };
 

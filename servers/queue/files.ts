@@ -95,10 +95,12 @@ export function queueFiles(queues: Queues, owner: Context["owner"]): SwappableSe
     const line = new TextDecoder().decode(data).trim();
     if (line === "retry") queues.retryDead(queue);
     else if (line === "purge") queues.purge(queue);
-    else {throw new NineError(
+    else {
+      throw new NineError(
         "EINVAL",
         `${JSON.stringify(line.slice(0, 100))} is no command: write retry or purge`,
-      );}
+      );
+    }
   }
 
   return {

@@ -93,11 +93,10 @@ Deno.test("queue: a poison message is set aside, and can be read, retried and re
   };
   await it.send("poison");
   await it.send("good");
-  assert.deepEqual([await die(), await die(), await it.tree.readText("/q/drain")], [
-    "poison\n",
-    "poison\n",
-    "good\n",
-  ]);
+  assert.deepEqual(
+    [await die(), await die(), await it.tree.readText("/q/drain")],
+    ["poison\n", "poison\n", "good\n"],
+  );
   assert.deepEqual([await it.names("/q/dead"), await it.tree.readText("/q/dead/1")], [["1"], "poison"]);
   await it.send("retry\n", "ctl");
   await assert.rejects(it.tree.stat("/q/dead/1"), { code: "ENOENT" });
@@ -171,10 +170,10 @@ Deno.test("queue: readText returns what it has taken, whichever request its time
   }
   for (const job of "abc") await it.send(job);
   await assert.rejects(worker.readText("/q/receive", 100), { code: "EINVAL" });
-  assert.deepEqual([await worker.readText("/q/drain", 5), await worker.readText("/q/drain", 5)], [
-    "a\nb\n",
-    "c\n",
-  ]);
+  assert.deepEqual(
+    [await worker.readText("/q/drain", 5), await worker.readText("/q/drain", 5)],
+    ["a\nb\n", "c\n"],
+  );
 });
 
 Deno.test("QueueReader: a message of many reads stays until it is acknowledged", async () => {

@@ -234,9 +234,10 @@ Deno.test("snapshots: a snapshot is unaffected by later changes, and can be remo
     assert.deepEqual(paths(past, now(past.walk(top, "second", call))), paths(server, root));
     // A snapshot's contents stay, whatever the retention is.
     await store.collect();
-    assert.deepEqual([...get(past, now(past.walk(now(past.walk(top, "first", call)), "removed", call)))], [
-      4,
-    ]);
+    assert.deepEqual(
+      [...get(past, now(past.walk(now(past.walk(top, "first", call)), "removed", call)))],
+      [4],
+    );
     await store.unsnapshot("first", "me");
     assert.throws(() => past.walk(top, "first", call), { code: "ENOENT" });
   });
@@ -307,10 +308,11 @@ Deno.test("volume: a file's history has every version, even those superseded at 
     const history = () =>
       JSON.parse(new TextDecoder().decode(now(server.getxattr(node, HISTORY_XATTR, call))));
     const { versions } = history();
-    assert.deepEqual(versions.map(({ size, by }: FileVersion) => [size, by]), [[2, "me"], [2, "me"], [
-      1,
-      "me",
-    ]]);
+    assert.deepEqual(versions.map(({ size, by }: FileVersion) => [size, by]), [
+      [2, "me"],
+      [2, "me"],
+      [1, "me"],
+    ]);
     const past = snapshots(store, { uid: "me", gid: "us" }) as unknown as Server;
     const top = now(past.attach("", call));
     const bytes = versions.map(({ at }: FileVersion) => get(past, now(past.walk(top, at, call)))[0]);

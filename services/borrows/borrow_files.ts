@@ -60,17 +60,21 @@ function borrowDialogue(borrows: Borrows, { namespace, audit }: ServiceContext):
     isUsed = true;
     try {
       const { path } = await resolveLinks(serverSide(namespace.server as Server, call), request.path, true);
-      loan = await borrows.request({ ...request, path }, {
-        waiting: (reason) => lines.push(`waiting ${escapeText(reason)}`),
-        held({ id, key, user, rule }) {
-          audit.record({ user, action: "borrow", path, effect: "allow", rule });
-          lines.push(`held ${id} ${key}`);
+      loan = await borrows.request(
+        { ...request, path },
+        {
+          waiting: (reason) => lines.push(`waiting ${escapeText(reason)}`),
+          held({ id, key, user, rule }) {
+            audit.record({ user, action: "borrow", path, effect: "allow", rule });
+            lines.push(`held ${id} ${key}`);
+          },
+          ended({ errno, message }) {
+            lines.push(`ended ${errnoName(errno)} ${escapeText(message)}`);
+            lines.end();
+          },
         },
-        ended({ errno, message }) {
-          lines.push(`ended ${errnoName(errno)} ${escapeText(message)}`);
-          lines.end();
-        },
-      }, call);
+        call,
+      );
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       throw new NineError(

@@ -56,12 +56,15 @@ function fitted(request: Request, response: Response): Response | Promise<Respon
 async function lingering(body: ReadableStream<Uint8Array>, refusal: Response): Promise<Response> {
   const bytes = await refusal.bytes();
   refusal.headers.set("content-length", String(bytes.length));
-  const stream = new ReadableStream({
-    start: (controller) => controller.enqueue(bytes),
-    async pull(controller) {
-      await body.pipeTo(new WritableStream(), { signal: AbortSignal.timeout(LINGER_MS) }).catch(() => {});
-      controller.close();
+  const stream = new ReadableStream(
+    {
+      start: (controller) => controller.enqueue(bytes),
+      async pull(controller) {
+        await body.pipeTo(new WritableStream(), { signal: AbortSignal.timeout(LINGER_MS) }).catch(() => {});
+        controller.close();
+      },
     },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
   return new Response(stream, refusal);
 }

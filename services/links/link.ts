@@ -152,10 +152,10 @@ export class Link {
     const changes: Review["changes"][number][] = [];
     for (let lines = 0; changes.length < paths.length && lines < DIFF_LINES_MAX;) {
       const below = this.#below(paths[changes.length]);
-      const diff = await describeChange([MACHINE, this.paths.file + below], [
-        side,
-        this.paths.stored + below,
-      ]);
+      const diff = await describeChange(
+        [MACHINE, this.paths.file + below],
+        [side, this.paths.stored + below],
+      );
       changes.push({ file: this.config.file + below, diff });
       lines += diff.length;
     }

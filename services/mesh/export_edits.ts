@@ -17,13 +17,15 @@ export function allowedIn(
     rule.get("require") === require
   )?.get("to");
   if (isSeq(to)) to.add(rules.node(node));
-  else {rules.add({
+  else {
+    rules.add({
       path,
       to: [node],
       ...write && { write },
       ...compute && { compute },
       ...require && { require },
-    });}
+    });
+  }
   return rules.text();
 }
 

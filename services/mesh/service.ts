@@ -161,9 +161,10 @@ function shareChanges(
     if (refusal && !(before && declared?.guestRefusal(before) === refusal)) {
       throw new NineError("EINVAL", refusal);
     }
-    const guests = declared?.guestsOf(after).filter((name) =>
-      !after.with?.includes(name) && !(after.with && before?.with?.includes(name))
-    ) ?? [];
+    const guests =
+      declared?.guestsOf(after).filter((name) =>
+        !after.with?.includes(name) && !(after.with && before?.with?.includes(name))
+      ) ?? [];
     const terms = `${after.readOnly ? ", read-only" : ""}${
       after.require ? `, require ${after.require}` : ""
     }`;

@@ -63,10 +63,10 @@ Deno.test("mounts: open files, memory and binds of /ctl outlast changes beside, 
   await assert.rejects(node.write("/u/m/large", "x".repeat(200_000)), /space/i);
 
   const [removal] = await node.plan(mounts(kept[0], kept[2]));
-  assert.deepEqual([removal.text, removal.irreversible], [
-    "unmount a tree in memory at /u/m",
-    "its files are lost",
-  ]);
+  assert.deepEqual(
+    [removal.text, removal.irreversible],
+    ["unmount a tree in memory at /u/m", "its files are lost"],
+  );
   await node.write("/ctl", "unmount /by-hand\n");
   await node.write("/ctl", "unmount /s\n");
   await node.write("/ctl", "unmount /u\n");

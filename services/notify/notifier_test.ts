@@ -29,11 +29,11 @@ class Bench extends AsyncDisposableStack {
 }
 
 for (
-  const [format, field, lengthMax] of [["gotify", "message", 4000], ["slack", "text", 4000], [
-    "discord",
-    "content",
-    2000,
-  ]] as const
+  const [format, field, lengthMax] of [
+    ["gotify", "message", 4000],
+    ["slack", "text", 4000],
+    ["discord", "content", 2000],
+  ] as const
 ) {
   Deno.test(`${format} gets JSON within its size, in which a file's name stays text`, async () => {
     await using bench = new Bench();
@@ -101,10 +101,10 @@ Deno.test("a notice that a command or a server refuses holds up no other", async
 });
 
 Deno.test("sendFirst gives up a notice only if the channel takes others", async () => {
-  const queue: Notice[] = [{ event: "resolved", text: "Resolved: one" }, {
-    event: "problem",
-    text: "Problem: two",
-  }];
+  const queue: Notice[] = [
+    { event: "resolved", text: "Resolved: one" },
+    { event: "problem", text: "Problem: two" },
+  ];
   const outlet = (takes: (message: Message) => boolean): Outlet => ({
     messageOf: (notices) => messageOf(notices, "nas", () => true),
     send: (message) => takes(message) ? Promise.resolve() : Promise.reject(new Refusal("refused")),

@@ -17,14 +17,17 @@ const NO_TARGET = "must have at least one of the keys url, command and heartbeat
 const url = z.string().max(4096).refine((text) => /^https?:$/.test(URL.parse(text)?.protocol ?? ""), NO_URL);
 
 /** `notify:` of lux9.yaml. */
-export const NOTIFY = z.strictObject({
-  command: z.string().min(1).max(4096).optional(),
-  url: url.optional(),
-  format: z.enum(FORMATS).optional(),
-  afterSeconds: duration("s", z.number().min(0).max(30 * 86_400)).optional(),
-  heartbeat: url.optional(),
-  heartbeatSeconds: duration("s", z.number().min(1).max(86_400)).optional(),
-}, { error: ({ code }) => code === "invalid_type" ? NO_TARGET : undefined })
+export const NOTIFY = z.strictObject(
+  {
+    command: z.string().min(1).max(4096).optional(),
+    url: url.optional(),
+    format: z.enum(FORMATS).optional(),
+    afterSeconds: duration("s", z.number().min(0).max(30 * 86_400)).optional(),
+    heartbeat: url.optional(),
+    heartbeatSeconds: duration("s", z.number().min(1).max(86_400)).optional(),
+  },
+  { error: ({ code }) => code === "invalid_type" ? NO_TARGET : undefined },
+)
   .refine(({ command, url, heartbeat }) => command ?? url ?? heartbeat, NO_TARGET);
 
 export type NotifyConfig = z.infer<typeof NOTIFY>;

@@ -217,20 +217,22 @@ const LOG = { inFolder: true };
 Deno.test("beside a growing log, a wait passes only for the stages that it has found done", () => {
   const overview = overviewOf(factsOf([[HEALTHY, LOG]], true), NOW);
   const waited = bestWait(overview);
-  assert.deepEqual([overview.level, passesCheck(overview), passesCheck(overview, waited)], [
-    "working",
-    false,
-    true,
-  ]);
+  assert.deepEqual(
+    [overview.level, passesCheck(overview), passesCheck(overview, waited)],
+    ["working", false, true],
+  );
   for (const key of ["folder /home/v0", "vault v0 in /usb0", "node beta"]) {
     const without = { ...waited, done: waited.done.difference(new Set([key])) };
     assert.deepEqual([passesCheck(overview, without), unsentStages(overview, without)], [false, [key]]);
   }
   const quiet = overviewOf(factsOf([[HEALTHY, {}]], false), NOW);
   const refused = { ...waited, failed: new Set(["vault v0 in /usb0"]) };
-  assert.deepEqual([passesCheck(quiet, refused), unsentStages(quiet, refused)], [false, [
-    "vault v0 in /usb0",
-  ]]);
+  assert.deepEqual(
+    [passesCheck(quiet, refused), unsentStages(quiet, refused)],
+    [false, [
+      "vault v0 in /usb0",
+    ]],
+  );
 });
 
 Deno.test("a node with a busy folder is done once that folder has caught up with the arrival of the changes", () => {

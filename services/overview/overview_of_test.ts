@@ -172,10 +172,10 @@ Deno.test("overviewOf: servers' state is named without an alarm, and the verdict
       servers: [{ name: "kv", hasState: false, writtenPaths: [], ...server }],
     });
   const { level, verdict, lines } = judged({ hasState: true });
-  assert.deepEqual([level, verdict], [
-    "ok",
-    "Changes are in sync, but this node makes no backup of server kv",
-  ]);
+  assert.deepEqual(
+    [level, verdict],
+    ["ok", "Changes are in sync, but this node makes no backup of server kv"],
+  );
   assert.match(lines.at(-1)!.command!, /^lux9 server export kv FILE/);
   assert.match(
     judged({ writtenPaths: ["/srv/shop.db"] }).verdict,
@@ -207,11 +207,10 @@ Deno.test("overviewOf: without evidence nothing is backed up, although no part c
     assert.equal(judged(facts).level, "ok");
   }
   const unknown = judged(vault({ state: "a later state" as "away" }));
-  assert.deepEqual([unknown.level, ...unknown.items!.map(({ backup }) => backup)], [
-    "unknown",
-    "unconfirmed",
-    "unconfirmed",
-  ]);
+  assert.deepEqual(
+    [unknown.level, ...unknown.items!.map(({ backup }) => backup)],
+    ["unknown", "unconfirmed", "unconfirmed"],
+  );
 });
 
 Deno.test("overviewOf: a lost folder and known damage need attention, with a way to mend and to retire each", () => {

@@ -79,9 +79,18 @@ Deno.test("metadata warns before and after it expires, and does not fail the che
 
 Deno.test("a failed vault is one problem, which has not ended while the vault tries again", () => {
   const withVault = (state: "failed" | "working" | "current", otherCopies: number) =>
-    judge({ volumes: [{ ...DATA, otherCopies }] }, {
-      vaults: [{ volume: "data", vault: "/usb", state, hasChanges: state !== "current", time: "2026-01-01" }],
-    });
+    judge(
+      { volumes: [{ ...DATA, otherCopies }] },
+      {
+        vaults: [{
+          volume: "data",
+          vault: "/usb",
+          state,
+          hasChanges: state !== "current",
+          time: "2026-01-01",
+        }],
+      },
+    );
   assert.equal((withVault("failed", 0)).summary, "attention vault:data in /usb");
   assert.ok(!(withVault("working", 1)).hasEnded("vault:data in /usb"));
   assert.ok((withVault("current", 1)).hasEnded("vault:data in /usb"));

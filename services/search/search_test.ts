@@ -38,9 +38,10 @@ Deno.test("search", async (t) => {
   const found = async (words: string, tree = client, path = "/") =>
     pathsOf(await settled(() => search(tree, { words, path })));
   const dial = (user?: string, ...scopes: string[]) =>
-    Tree.dial({ net: "unix", path: socketOf(home) }, {
-      uname: delegatedUname({ user, scopes: scopes.length > 0 ? scopes.map(parseScope) : undefined }),
-    });
+    Tree.dial(
+      { net: "unix", path: socketOf(home) },
+      { uname: delegatedUname({ user, scopes: scopes.length > 0 ? scopes.map(parseScope) : undefined }) },
+    );
   async function put(path: string, text: string | Uint8Array, mode = 0o644): Promise<void> {
     await client.mkdir(path.slice(0, path.lastIndexOf("/")), 0o755).catch(() => {});
     await client.writeFile(path, text, mode);

@@ -99,10 +99,14 @@ Deno.test("words are found and marked as they are read", () => {
 });
 
 Deno.test("strokes, ß and colour codes do not hide a word", () => {
-  const pairs = [["Łódź", "lodz"], ["København", "kobenhavn"], ["Đường", "duong"], ["ışık", "IŞIK"], [
-    "Straße",
-    "STRASSE",
-  ], ["\x1b[1;31m\x1b[Kerror\x1b[0m", "error"]];
+  const pairs = [
+    ["Łódź", "lodz"],
+    ["København", "kobenhavn"],
+    ["Đường", "duong"],
+    ["ışık", "IŞIK"],
+    ["Straße", "STRASSE"],
+    ["\x1b[1;31m\x1b[Kerror\x1b[0m", "error"],
+  ];
   for (const pair of pairs) {
     for (const text of pair) {
       const index = new SearchIndex(":memory:");

@@ -35,9 +35,13 @@ Deno.test("commandOf: keys stay out of the command", () => {
 
 Deno.test("SetupForm: refuses flags, relative paths, line breaks and other options", () => {
   for (
-    const bad of [{ source: "--in-place" }, { source: "a/b" }, { source: "/a\nb" }, { with: [] }, {
-      owner: "b",
-    }]
+    const bad of [
+      { source: "--in-place" },
+      { source: "a/b" },
+      { source: "/a\nb" },
+      { with: [] },
+      { owner: "b" },
+    ]
   ) {
     assert.ok(!SetupForm.safeParse({ kind: "share", source: "/a", ...bad }).success, JSON.stringify(bad));
   }

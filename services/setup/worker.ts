@@ -21,10 +21,10 @@ port.onmessage = async ({ data: run }) => {
 
 async function outcomeOf(ui: WebFrontEnd, { home, form }: Run): Promise<Report> {
   try {
-    await using tree = await Tree.dial({ net: "unix", path: socketOf(home) }, {
-      ...processClaim(),
-      principals: machinePrincipals(),
-    });
+    await using tree = await Tree.dial(
+      { net: "unix", path: socketOf(home) },
+      { ...processClaim(), principals: machinePrincipals() },
+    );
     await runForm(ui, tree, form);
     return { state: "done" };
   } catch (thrown) {

@@ -129,7 +129,7 @@ export const vaults = declareService({
     };
     needs.folders.vaults.isShared = (volume) =>
       loaded.value?.backups.active.some(({ file, access }) => file.volume === volume && access.members()) ===
-        true;
+      true;
     needs.folders.vaults.awaitsFolder = (volume) =>
       loaded.value?.backups.active.some(({ file }) => file.volume === volume && file.awaitsFolder) === true;
     needs.folders.vaults.hasVault = (volume) =>

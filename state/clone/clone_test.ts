@@ -169,9 +169,8 @@ Deno.test("an on-demand clone drops the packs of a stopped whole clone", async (
     const cut: Source = {
       async read(signal) {
         const frames = await plain.read(signal);
-        packs += frames.filter(({ kind, payload }) =>
-          kind === FRAME.message && payload[0] === STATE.pack
-        ).length;
+        packs +=
+          frames.filter(({ kind, payload }) => kind === FRAME.message && payload[0] === STATE.pack).length;
         return packs > 2 ? [] : frames;
       },
       write: (frame) => plain.write(frame),

@@ -203,11 +203,10 @@ Deno.test("purge erases a file that arrived together with its removal", () =>
     assert.ok(isInPacks(b, "secret"));
     assert.equal(reportOf(b, "keys/file").bytes, "a secret".length);
     purge(b, "keys");
-    assert.deepEqual([isInPacks(b, "secret"), isInPacks(b, "elsewhere"), b.index.lacking()], [
-      false,
-      true,
-      0,
-    ]);
+    assert.deepEqual(
+      [isInPacks(b, "secret"), isInPacks(b, "elsewhere"), b.index.lacking()],
+      [false, true, 0],
+    );
     b.check();
   }, (first) => {
     first.writer.copy.letIn(copyKey(newCopyKey()).publicKey);

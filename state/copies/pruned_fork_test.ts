@@ -4,6 +4,7 @@ import { copyFolder } from "../testing/folder_exchange.ts";
 import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
 import { asOriginal, begun, meet, SHORT, shortened } from "../testing/meetings.ts";
+import { slow } from "../../tests/support/form.ts";
 import { inFolder } from "../../tests/support/lux9_command.ts";
 
 const LOST = 4;
@@ -72,7 +73,7 @@ for (const count of [LOST, 2 * LOST]) {
 }
 
 for (const [count, first] of [[2, "restored"], [2, "stale"], [2 * LOST, "restored"]] as const) {
-  Deno.test(`${count} new writes that a stale replica confirmed survive, if the ${first} one recovers first`, () =>
+  slow.test(`${count} new writes that a stale replica confirmed survive, if the ${first} one recovers first`, () =>
     afterRollback(async ({ restored, peer, stale }) => {
       await write(restored, "new", count);
       await meet(restored, stale);
@@ -87,7 +88,7 @@ for (const [count, first] of [[2, "restored"], [2, "stale"], [2 * LOST, "restore
     }));
 }
 
-Deno.test("replicas that have both pruned the fork refuse to merge, and a new copy syncs again", () =>
+slow.test("replicas that have both pruned the fork refuse to merge, and a new copy syncs again", () =>
   afterRollback(async ({ folder, restored, peer }) => {
     await write(restored, "new", 2);
     await shortened(restored);

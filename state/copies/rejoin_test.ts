@@ -100,7 +100,7 @@ slow.test("an undetected copy of a home yields its branch when it meets the orig
   }
 });
 
-Deno.test("a restored backup takes a new author, and gets its lost writes back", async () => {
+slow.test("a restored backup takes a new author, and gets its lost writes back", async () => {
   await inFolder(async (folder) => {
     const [a, b, backup] = ["a", "b", "backup"].map((name) => `${folder}/${name}`);
     await begun(a);
@@ -137,7 +137,7 @@ Deno.test("a restored backup takes a new author, and gets its lost writes back",
   });
 });
 
-Deno.test("a restored backup that is written to before its first exchange loses nothing, nor does a third replica", async () => {
+slow.test("a restored backup that is written to before its first exchange loses nothing, nor does a third replica", async () => {
   await inFolder(async (folder) => {
     const [a, b, c, backup] = ["a", "b", "c", "backup"].map((name) => `${folder}/${name}`);
     await begun(a);

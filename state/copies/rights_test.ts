@@ -17,15 +17,17 @@ const first = (number: number, key: Uint8Array) =>
 Deno.test("whyRefused: a peer may introduce few authors of its own key, more of others', and never thousands", () => {
   const key = keyOf(1);
   const other = keyOf(2);
-  const members = new Map([[Buffer.from(key).toString("hex"), "a"], [
-    Buffer.from(other).toString("hex"),
-    "b",
-  ]]);
+  const members = new Map([
+    [Buffer.from(key).toString("hex"), "a"],
+    [Buffer.from(other).toString("hex"), "b"],
+  ]);
   const rights: Rights = { isReader: false, members, changers: new Set(["a", "b"]) };
   const having = (count: number) =>
     new Authors(
-      Array.from({ length: count }, (_, i) =>
-        [author(i), { key, number: 1, hash: new Uint8Array(32), seen: new Map() }] as const),
+      Array.from(
+        { length: count },
+        (_, i) => [author(i), { key, number: 1, hash: new Uint8Array(32), seen: new Map() }] as const,
+      ),
       [key],
     );
   const why = (count: number, by: Uint8Array, peer: string) =>

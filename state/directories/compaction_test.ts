@@ -5,7 +5,7 @@ import { S } from "../../9p/mod.ts";
 import { IndexReader } from "../store/mod.ts";
 import { DATABASE, VolumeStore, type VolumeStoreOptions } from "../volume/mod.ts";
 import { verify } from "../worker/mod.ts";
-import { amount } from "../../tests/support/form.ts";
+import { amount, slow } from "../../tests/support/form.ts";
 import { inFolder } from "../../tests/support/lux9_command.ts";
 
 const ROOT_INO = 1;
@@ -168,7 +168,7 @@ Deno.test("the journal is bounded, and its remaining records form a chain", asyn
   });
 });
 
-Deno.test("a document that is edited continuously is re-rooted meanwhile", async () => {
+slow.test("a document that is edited continuously is re-rooted meanwhile", async () => {
   await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { gatherMs: 0 });
     let most = 0;
@@ -190,7 +190,7 @@ Deno.test("a document that is edited continuously is re-rooted meanwhile", async
   });
 });
 
-Deno.test("a kill at any point of compaction leaves everything intact and consistent", async () => {
+slow.test("a kill at any point of compaction leaves everything intact and consistent", async () => {
   await inFolder(async (folder) => {
     const store = await work(folder, {});
     await store.close();

@@ -120,7 +120,7 @@ Deno.test("a Worker is idle if its journal is too long but cannot be pruned", as
   });
 });
 
-Deno.test("a replica absent for the retention time is not waited for, is reported, and is told when it returns", async () => {
+slow.test("a replica absent for the retention time is not waited for, is reported, and is told when it returns", async () => {
   await withCopies(3, { journal: JOURNAL }, async (copies) => {
     const [first, b, c] = copies;
     await meet(first, c);

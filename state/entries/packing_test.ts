@@ -193,10 +193,10 @@ Deno.test("packVersion, packXattr, versionId and packEntryLocations have inverse
     assertEquals(unpackXattr(packXattr({ stamp }, node), node), { stamp });
     assertEquals(parseVersionId(versionId(stamp)), stamp);
   }));
-  const records = new Map([[node as never, new Set(["e", "c", "x:user.a b\n@"])], [
-    ROOT as never,
-    new Set(["e:x"]),
-  ]]);
+  const records = new Map([
+    [node as never, new Set(["e", "c", "x:user.a b\n@"])],
+    [ROOT as never, new Set(["e:x"])],
+  ]);
   assertEquals(unpackEntryLocations(packEntryLocations(records)), records);
 });
 

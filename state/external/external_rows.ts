@@ -51,9 +51,10 @@ export class ExternalRows extends ThinRows {
     let file: ThinFile | undefined;
     for (const { source, table, offset: start } of spans.flatMap((span) => span.chunks ?? [])) {
       if (source === undefined) continue;
-      file ??= this.filesAt(source.root, source.path).findLast(({ content, stamp }) =>
-        stamp === source.stamp && content.toHex() === before?.toHex()
-      ) ?? this.addFile({ ...source, content: after });
+      file ??=
+        this.filesAt(source.root, source.path).findLast(({ content, stamp }) =>
+          stamp === source.stamp && content.toHex() === before?.toHex()
+        ) ?? this.addFile({ ...source, content: after });
       let { covered } = file;
       let offset = start;
       for (const { id, length } of entriesOf(table)) {

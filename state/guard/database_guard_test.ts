@@ -50,9 +50,10 @@ Deno.test("a damaged page of the database is named by verify and mended at the n
       change(`${folder}/${DATABASE}`, (bytes) => bytes.fill(0xee, page * PAGE, page * PAGE + 512));
       {
         using guard = new DatabaseGuard(realDisk(folder));
-        assert.deepEqual([...guard.damage()], [
-          `Page ${page + 1} of ${DATABASE} does not match its checksum in ${GUARD}`,
-        ]);
+        assert.deepEqual(
+          [...guard.damage()],
+          [`Page ${page + 1} of ${DATABASE} does not match its checksum in ${GUARD}`],
+        );
       }
       using guard = new DatabaseGuard(realDisk(folder));
       assert.deepEqual(guard.open(Infinity), [

@@ -24,10 +24,10 @@ Deno.test("a home has one key, which only its owner reads, and a copy of the hom
     assert.notDeepEqual(secretIn(undefined), secretIn(undefined));
     Deno.mkdirSync(`${folder}/folder`);
     for (
-      const [bad, reason] of [["folder", /cannot be read .*move it away/], [
-        "none/key",
-        /cannot be made/,
-      ]] as const
+      const [bad, reason] of [
+        ["folder", /cannot be read .*move it away/],
+        ["none/key", /cannot be made/],
+      ] as const
     ) {
       assert.throws(() => secretIn(`${folder}/${bad}`), reason);
     }

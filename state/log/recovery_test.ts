@@ -4,7 +4,7 @@ import type { DiskFile } from "../disk/mod.ts";
 import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { contents, fill, payloadOf } from "./testing/fixture.ts";
 import { Log, type LogDamage, LogReader } from "./mod.ts";
-import { amount } from "../../tests/support/form.ts";
+import { amount, slow } from "../../tests/support/form.ts";
 
 /** For looking further: `LUX9_SEED=7 LUX9_RUNS=100000`. */
 const SEED = Number(Deno.env.get("LUX9_SEED") ?? 1);
@@ -74,7 +74,7 @@ Deno.test("an unsynced log ends at a truncated segment, even if others follow", 
   }
 });
 
-Deno.test("a flipped bit in synced data loses at most one record, which is reported; nothing else changes", async () => {
+slow.test("a flipped bit in synced data loses at most one record, which is reported; nothing else changes", async () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log", { segmentBytes: 500 });
   fill(log, 12);

@@ -78,10 +78,7 @@ async function explained(
     async (steps) => messageOf(await failure({ ...others, steps }, tested)) === same,
   );
   const script: string[] = [];
-  const last = await failure({ ...others, steps: few }, {
-    ...tested,
-    log: (line) => script.push(line),
-  });
+  const last = await failure({ ...others, steps: few }, { ...tested, log: (line) => script.push(line) });
   const told = last as Error | undefined;
   const { copies, onDemand = [] } = others;
   const whose = onDemand.length > 0 ? ` (on demand: ${onDemand.map((number) => number + 1)})` : "";

@@ -196,10 +196,13 @@ Deno.test("concurrent changes of mode, owner, times and extended attributes all 
     },
   );
   const row = a.index.node(a.at("f").node);
-  assertEquals([row?.attributes?.mode, row?.attributes?.uid, [...row?.xattrs.keys() ?? []]], [0o600, "bob", [
-    "user.a",
-    "user.b",
-  ]]);
+  assertEquals(
+    [row?.attributes?.mode, row?.attributes?.uid, [...row?.xattrs.keys() ?? []]],
+    [0o600, "bob", [
+      "user.a",
+      "user.b",
+    ]],
+  );
   assertEquals(b.index.node(b.at("f").node)?.attributes, row?.attributes);
 });
 

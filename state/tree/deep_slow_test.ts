@@ -12,11 +12,10 @@ Deno.test("revived directories 10,000 deep become permanent once a user works in
   const way: NodeId[] = [ROOT];
   for (let depth = 1; depth <= DEPTH; depth++) {
     const node = a.newNode();
-    a.writer.create({ node, parent: way[depth - 1], name: "d" }, {
-      ...common,
-      kind: "directory",
-      mode: 0o755,
-    });
+    a.writer.create(
+      { node, parent: way[depth - 1], name: "d" },
+      { ...common, kind: "directory", mode: 0o755 },
+    );
     way.push(node);
   }
   a.commit();

@@ -160,9 +160,8 @@ class Update {
         const place = this.#placeRow(parent);
         return row?.attributes?.kind === "directory" && row.alias === undefined && place?.alive !== false &&
           this.rows.aliases(parent).length === 0 && this.rows.conflicts(parent).length === 0 &&
-          names.size === files.length && names.values().every((name) =>
-            this.rows.named(parent, name).length === 0
-          );
+          names.size === files.length &&
+          names.values().every((name) => this.rows.named(parent, name).length === 0);
       });
     if (!arePlain) return nodes.forEach((node) => this.#updateNode(node, undefined));
     for (const [parent, files] of byParent) this.#count(parent, files.length);

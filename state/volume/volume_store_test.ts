@@ -4,6 +4,7 @@ import { Errno, S } from "../../9p/mod.ts";
 import { flipStored } from "../testing/damaged_pack.ts";
 import { verify } from "../worker/mod.ts";
 import { DATABASE, GUARD, VolumeStore } from "./mod.ts";
+import { slow } from "../../tests/support/form.ts";
 import { flip } from "../../tests/support/flip.ts";
 import { createFile } from "../testing/create_file.ts";
 import { eventually } from "../../tests/support/slowness.ts";
@@ -127,7 +128,7 @@ Deno.test("a flipped bit in a row of the documents' tree is found and named", as
   }
 });
 
-Deno.test("a flipped bit in the journal or in a document is found and named", async () => {
+slow.test("a flipped bit in the journal or in a document is found and named", async () => {
   const cases = [
     [
       "UPDATE change SET bytes = CAST(x'00' || substr(bytes, 2) AS BLOB) WHERE id = 2",

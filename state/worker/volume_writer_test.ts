@@ -184,9 +184,10 @@ Deno.test("a restore is durable before operations refer to the files that it num
     using writer = new VolumeWriter(disk, back, OPTIONS, guard);
     while (writer.applied < last) writer.apply(last, []);
     const db = new DatabaseSync(`${left}/${DATABASE}`);
-    assert.deepEqual({ ...db.prepare("SELECT value FROM meta WHERE key = 'applied'").get() }, {
-      value: last,
-    });
+    assert.deepEqual(
+      { ...db.prepare("SELECT value FROM meta WHERE key = 'applied'").get() },
+      { value: last },
+    );
     db.close();
   });
 });

@@ -66,10 +66,10 @@ Deno.test("findings about a volume are counted, muted and cured", async () => {
   assert.equal(await Deno.readTextFile(`${home}/advice.muted`), "only-copy\n");
   assert.deepEqual((await readAdvice(client)).muted, [only]);
   const [summary, command, ...rest] = (await on("advise", "--level", "brief")).trimEnd().split("\n");
-  assert.deepEqual([summary, rest], [
-    "warning: The volume data has conflicts that are older than a week",
-    [],
-  ]);
+  assert.deepEqual(
+    [summary, rest],
+    ["warning: The volume data has conflicts that are older than a week", []],
+  );
   assert.match(await on("advise", "--all", "--level", "expert"), /9 days ago.*Rule: .*muted: The volume/s);
   await run("sh", "-c", command.replace("  Run: lux9", LAUNCHER));
   await gone(client, "old-conflicts:data");

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { ask } from "../../cli/agreed/ask.ts";
 import { socketOf } from "../../node/home/mod.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { inFolder, lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { LocalNode } from "./local_node.ts";
@@ -64,8 +65,10 @@ Deno.test("lock and once", (t) =>
       const shell = start("bash", "-ec", script, LAUNCHER);
       assert.equal(await shell.code, 0, shell.said);
       const [expected, locked] = ["expected", "locked"].map((name) =>
-        new TextDecoder("latin1").decode(Deno.readFileSync(`${home}/${name}`)).replace(/ {1000,}/, (all) =>
-          `${all.length}`)
+        new TextDecoder("latin1").decode(Deno.readFileSync(`${home}/${name}`)).replace(
+          / {1000,}/,
+          (all) => `${all.length}`,
+        )
       );
       assert.match(expected, /caf\xe9.*Max open files +200 .*SigBlk:\s+0+800\n/s);
       assert.equal(locked.replace(/LUX9_FENCE=\d+\0/, ""), expected);
@@ -99,11 +102,10 @@ Deno.test("lock and once", (t) =>
       await keys.write(Uint8Array.of(3));
       const { code } = await child.status;
       await keys.close();
-      assert.deepEqual([code, existsSync(`${home}/repeated`), await leaseOf("lock/loop")], [
-        130,
-        false,
-        undefined,
-      ]);
+      assert.deepEqual(
+        [code, existsSync(`${home}/repeated`), await leaseOf("lock/loop")],
+        [130, false, undefined],
+      );
     });
 
     await t.step("signals that the caller ignores, as under nohup, end nothing", async () => {
@@ -118,6 +120,8 @@ Deno.test("lock and once", (t) =>
       assert.deepEqual([await code, await leaseOf("lock/deaf")], [5, undefined]);
     });
 
+    if (IS_SHORT) return;
+
     await t.step("the lock is held until a daemon has ended, and is listed", async () => {
       const { holder } = await holdWithDaemon("waits", "exit 7");
       assert.match((await command("lock", "--list")).out, /^waits +this node +fence \d+ +ttl 30s\n$/);
@@ -125,8 +129,7 @@ Deno.test("lock and once", (t) =>
         const { code, err } = await command("lock", "-w", seconds, "waits", "true");
         assert.match(`${code} ${err}`, /^75 .*waits is held by/);
       }
-      await until("it says why", () =>
-        /held until these have ended too: sh \(/.test(holder.said), WAIT_MS);
+      await until("it says why", () => /held until these have ended too: sh \(/.test(holder.said), WAIT_MS);
       await Deno.writeTextFile(`${home}/waits.stop`, "");
       assert.deepEqual([await holder.code, await leaseOf("lock/waits")], [7, undefined]);
     });
@@ -157,8 +160,11 @@ Deno.test("lock and once", (t) =>
       const { holder } = await ask(node.tree, { kind: "take", name: "lock/busy", ttlMs: 600_000 });
       const waiter = start(LAUNCHER, "lock", "--home", home, "busy", "touch", "ran");
       // Its refused request is in the journal.
-      await until("the waiter has asked", () =>
-        Deno.readTextFileSync(`${home}/agreed.d/alone`).includes("has lock busy"), WAIT_MS);
+      await until(
+        "the waiter has asked",
+        () => Deno.readTextFileSync(`${home}/agreed.d/alone`).includes("has lock busy"),
+        WAIT_MS,
+      );
       const job = (name: string, ...where: string[]) =>
         start(
           LAUNCHER,
@@ -174,8 +180,11 @@ Deno.test("lock and once", (t) =>
       await node.stop();
       await Deno.writeTextFile(`${home}/go`, "");
       assert.equal(await jobs[0].code, 4);
-      await until("both wait", () =>
-        /Still waiting/.test(waiter.said) && /waits for/.test(jobs[1].said), WAIT_MS);
+      await until(
+        "both wait",
+        () => /Still waiting/.test(waiter.said) && /waits for/.test(jobs[1].said),
+        WAIT_MS,
+      );
       await node.start();
       assert.equal(await jobs[1].code, 4);
       for (const name of ["near", "far"]) {
@@ -184,9 +193,7 @@ Deno.test("lock and once", (t) =>
       await ask(node.tree, { kind: "release", name: "lock/busy", holder: holder! });
       assert.equal(await waiter.code, 0, waiter.said);
       assert.deepEqual(
-        [...Deno.readDirSync(`${home}/agreed.d`)].map(({ name }) =>
-          name
-        ),
+        [...Deno.readDirSync(`${home}/agreed.d`)].map(({ name }) => name),
         ["alone"],
       );
     });
@@ -199,9 +206,7 @@ Deno.test("lock and once", (t) =>
       assert.equal((await command("once", "--forget", "near")).out, "near is forgotten\n");
       const listed: { name: string }[] = JSON.parse((await command("once", "--list", "--json")).out);
       assert.deepEqual(
-        listed.map(({ name }) =>
-          name
-        ),
+        listed.map(({ name }) => name),
         ["far", "inner", "o"],
       );
     });

@@ -7,6 +7,7 @@ import { keepLeaseEnd, keptLeaseEnds } from "../../mesh/home/mod.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { orderFolder } from "../../services/jobs/folders/folder_files.ts";
 import { orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { LocalNode } from "./local_node.ts";
@@ -85,6 +86,8 @@ Deno.test("a lock passes shared files on", (t) =>
       assert.deepEqual((await note()).changes, []);
       assert.equal(await underLock(c, () => existsSync(`${ofC}/unrelated`)), false);
     });
+
+    if (IS_SHORT) return;
 
     await t.step("a change passes a holder without a replica, and one that does not wait", async () => {
       await underLock(a, () => writeFileSync(`${ofA}/last`, "1"));

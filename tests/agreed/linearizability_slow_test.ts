@@ -14,11 +14,11 @@ interopTest(
     const wrong: Record<string, Pick<Operation, "kind" | "value" | "fence">[]> = {
       "stale read": [{ kind: "write", value: "a" }, { kind: "read", value: "" }],
       "two holders": [{ kind: "take", value: "a", fence: 1 }, { kind: "take", value: "b", fence: 2 }],
-      "same fence": [{ kind: "take", value: "a", fence: 1 }, { kind: "release", value: "a" }, {
-        kind: "take",
-        value: "b",
-        fence: 1,
-      }],
+      "same fence": [
+        { kind: "take", value: "a", fence: 1 },
+        { kind: "release", value: "a" },
+        { kind: "take", value: "b", fence: 1 },
+      ],
     };
     for (const [name, steps] of Object.entries(wrong)) {
       histories.add({

@@ -142,7 +142,8 @@ Deno.test("Replica: a voter that equivocates or lies loses its seat, until an ad
       );
       assert.throws(() => tell(a, "d", { kind: "votes", votes: [{ ...vote, round: 2 }] }), /forged/);
       if (how === "votes") tell(a, "d", { kind: "votes", votes: [vote] });
-      else {give(
+      else {
+        give(
           a,
           "d",
           block("d", [write(text, text)], {
@@ -150,7 +151,8 @@ Deno.test("Replica: a voter that equivocates or lies loses its seat, until an ad
             number: applied + 1,
             parents: [{ key, number: applied, id }],
           }),
-        );}
+        );
+      }
     }
     world.run(MINUTE);
     assert.equal(finalOf(c).voters.length, 3);

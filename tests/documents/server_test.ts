@@ -6,6 +6,7 @@ import { Tree } from "../../9p/mod.ts";
 import { newId } from "../../servers/documents/merge/mod.ts";
 import { chunkName, malformedChange } from "../../servers/documents/testing/bad_chunks.ts";
 import { HttpRig } from "../http/rig.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
 import { until as untilWithin } from "../support/slowness.ts";
 import { Client, idOf } from "./client.ts";
@@ -84,10 +85,10 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
       await tree.writeFile("/docs/ctl", "erase time.json\n");
       client.change((doc) => doc.n = 5);
       await until(() => client.errors.length);
-      assert.deepEqual([await list(`/data/state/chunks/${id}`), await list("/docs/history")], [
-        ["erased"],
-        [],
-      ]);
+      assert.deepEqual(
+        [await list(`/data/state/chunks/${id}`), await list("/docs/history")],
+        [["erased"], []],
+      );
     },
   );
 
@@ -184,6 +185,8 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     assert.deepEqual(await read("todo.json"), { n: 2 });
   });
 
+  if (IS_SHORT) return;
+
   await t.step("a link never gives more than its maker may do now", async () => {
     const token = await rig.newToken({ user: "nobody" });
     const get = async (path: string) => (await rig.fetch(`/api/v1/files${path}`, { token })).status;
@@ -197,11 +200,10 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
       tree.writeFile(
         "/policies/docs.yaml",
         JSON.stringify({
-          rules: [{ allow, who: "nobody", path: "/docs" }, {
-            deny: "all",
-            who: "nobody",
-            path: "/docs/secret.json",
-          }],
+          rules: [
+            { allow, who: "nobody", path: "/docs" },
+            { deny: "all", who: "nobody", path: "/docs/secret.json" },
+          ],
         }),
       );
     await allow("all");
@@ -242,11 +244,10 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
   });
 
   await t.step("an application's edit brings a removed document back, if its link may", async () => {
-    const rules = [{ allow: "all", who: "nobody", path: "/docs" }, {
-      deny: "all",
-      who: "nobody",
-      path: "/docs/gone.json",
-    }];
+    const rules = [
+      { allow: "all", who: "nobody", path: "/docs" },
+      { deny: "all", who: "nobody", path: "/docs/gone.json" },
+    ];
     await tree.writeFile("/policies/docs.yaml", JSON.stringify({ rules }));
     const deniedUrl = await link("/docs", "write", await rig.newToken({ user: "nobody" }));
     for (const isNameReused of [false, true]) {
@@ -342,9 +343,12 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     await assert.rejects(update("secret.json", { text: "x".repeat(15e6) }));
     await notices(/more than 1 s|too busy|out of memory/);
     await until(() => read("todo.json").catch(() => {}));
-    assert.deepEqual([await read("secret.json"), (await read("../proc/documents/status.json")).pid], [{
-      pin: 1234,
-    }, pid]);
+    assert.deepEqual(
+      [await read("secret.json"), (await read("../proc/documents/status.json")).pid],
+      [{
+        pin: 1234,
+      }, pid],
+    );
   });
 
   await t.step("another store gets its grant, as the first one did", async () => {

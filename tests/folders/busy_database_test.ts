@@ -6,6 +6,7 @@ import { NoPause, QuickCopy } from "../../services/folders/sync/engine/database/
 import type { Pass } from "../../services/folders/sync/engine/pass.ts";
 import { which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
+import { slow } from "../support/form.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { Connection, sql } from "./sqlite_user.ts";
@@ -90,7 +91,7 @@ interopTest("a quick copy has one state of a database", missing, async (t) => {
   }
 });
 
-interopTest(
+slow(interopTest)(
   "a database that is never between two commits fails, until its program stops",
   missing,
   async () => {
@@ -112,7 +113,7 @@ interopTest(
   },
 );
 
-interopTest("a folder sends databases that commit ten times a second", missing, async () => {
+slow(interopTest)("a folder sends databases that commit ten times a second", missing, async () => {
   await using lab = await FolderNode.start();
   const f = await lab.folder().add();
   const modes = ["delete", "wal"];

@@ -5,6 +5,7 @@ import { statfsSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { O } from "../../9p/mod.ts";
 import { liveNode } from "../../services/testing/live_node.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { assertBytes } from "../support/assert_bytes.ts";
 import { mustRun, run, which } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
@@ -189,6 +190,8 @@ Deno.test({
         await until("the folder has caught up", () => f.onDisk().b === "2", 20_000);
       },
     });
+
+    if (IS_SHORT) return;
 
     await t.step({
       name:

@@ -123,11 +123,10 @@ Deno.test("plain folders", async (t) => {
       await client.setattr(`${f.path}/suid`, { mode: 0o4711 });
       await client.make(`${f.path}/null`, { mode: S.IFCHR | 0o666, rdev: 0x103 });
       const { problems } = await g.order("wait");
-      assert.deepEqual([look(g.at("dir/file"))[0], look(g.at("suid"))[0], exists(g.at("null"))], [
-        0o755,
-        0o711,
-        false,
-      ]);
+      assert.deepEqual(
+        [look(g.at("dir/file"))[0], look(g.at("suid"))[0], exists(g.at("null"))],
+        [0o755, 0o711, false],
+      );
       assert.deepEqual(problems.first.map(({ path }) => path), ["null"]);
       await client.remove(`${f.path}/null`);
       assert.equal((await g.order("wait")).problems.count, 0);

@@ -5,6 +5,7 @@ import { exists } from "../../os/mod.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { FolderNode, numbered, settle, type SyncedFolder } from "./synced_folder.ts";
+import { IS_SHORT } from "../support/form.ts";
 
 const PRELUDE = `export GIT_CONFIG_GLOBAL=/dev/null GIT_OPTIONAL_LOCKS=0 GIT_EDITOR=true
 export GIT_AUTHOR_NAME=a GIT_COMMITTER_NAME=a EMAIL=a@example.org
@@ -90,6 +91,8 @@ interopTest(
       assert.ok(exists(g.at("repo/.git/trees/feature/Cargo.lock")));
     });
 
+    if (IS_SHORT) return;
+
     await t.step("branches and deletions wait for a pack that cannot be copied yet", async () => {
       const [f, g] = await pair();
       await g.order("pause");
@@ -161,13 +164,12 @@ interopTest(
 
     await t.step("commits that were made apart all stay on a branch", async () => {
       for (
-        const [here, there] of [["commit a", "commit b"], ["commit a; git gc -q", "commit b"], [
-          "commit a",
-          "commit b; git gc -q",
-        ], [
-          "commit a; git gc -q",
-          "commit b; git checkout -qb new/topic; git gc -q",
-        ]]
+        const [here, there] of [
+          ["commit a", "commit b"],
+          ["commit a; git gc -q", "commit b"],
+          ["commit a", "commit b; git gc -q"],
+          ["commit a; git gc -q", "commit b; git checkout -qb new/topic; git gc -q"],
+        ]
       ) {
         const [f, g] = await pair();
         await g.whilePaused(async () => {

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { appendFileSync, closeSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import { GROWING_XATTR } from "../../state/store/growing_mark.ts";
+import { slow } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { FolderNode, type SyncedFolder } from "./synced_folder.ts";
 
@@ -119,7 +120,7 @@ Deno.test("a growing file", async (t) => {
   });
 });
 
-Deno.test("a scan ends without a problem while small files are rewritten all the time", async () => {
+slow.test("a scan ends without a problem while small files are rewritten all the time", async () => {
   await using lab = await FolderNode.start();
   const folder = await lab.folder({ "in place": "0", "replaced": "0", "open": "0" }).add();
   using stack = new DisposableStack();

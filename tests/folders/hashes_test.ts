@@ -6,6 +6,7 @@ import { order } from "../../faces/client/control/mod.ts";
 import { BaseIndex } from "../../services/folders/sync/bases/base_index.ts";
 import { Disk } from "../../services/folders/sync/disk/disk.ts";
 import { indexFilesIn } from "../../services/folders/sync/index_files.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { assertBytes } from "../support/assert_bytes.ts";
 import { flip } from "../support/flip.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
@@ -186,6 +187,8 @@ Deno.test("hashes beat time stamps", async (t) => {
     await bothHave(f, "d/a", photo);
     await bothHave(f, `d/${fs.readdirSync(f.at("d")).find((name) => name.includes("conflict"))}`, edited);
   });
+
+  if (IS_SHORT) return;
 
   await t.step("a thin file without a good copy stays reported, until the user accepts it", async () => {
     const f = await withFile(randomBytes(PHOTO_BYTES), "thin");

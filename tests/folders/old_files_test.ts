@@ -4,6 +4,7 @@ import { order } from "../../faces/client/control/mod.ts";
 import { withoutFormerFiles } from "../../cli/sharing/former_files.ts";
 import { O, remoteSide } from "../../9p/mod.ts";
 import { type Files, FolderNode, settle, type SyncedFolder } from "./synced_folder.ts";
+import { slow } from "../support/form.ts";
 
 /** Syncs `files`, and then removes these paths from the volume. */
 async function deletedAfterSync(lab: FolderNode, files: Files, paths: string[]): Promise<SyncedFolder> {
@@ -120,7 +121,7 @@ Deno.test("a log that was appended to in the volume, and a symlink, are recognis
   assert.deepEqual(await heldIn(await old.add()), ["link", "log"]);
 });
 
-Deno.test("a merge leaves out the files that the shared volume has deleted or moved", async () => {
+slow.test("a merge leaves out the files that the shared volume has deleted or moved", async () => {
   await using lab = await FolderNode.start();
   const files = { kept: "k", gone: "g", edited: "e", "drafts/in/a": "a", "mixed/old": "o", db: "d" };
   const live = await deletedAfterSync(lab, files, ["gone", "edited", "mixed", "db"]);
@@ -138,7 +139,7 @@ Deno.test("a merge leaves out the files that the shared volume has deleted or mo
   assert.deepEqual(names, ["new"]);
 });
 
-Deno.test("an old file is held also if its name now has another kind", async () => {
+slow.test("an old file is held also if its name now has another kind", async () => {
   await using lab = await FolderNode.start();
   const files = { kept: "k", "wasdir/salaries": "s", wasfile: "f" };
   const live = await deletedAfterSync(lab, files, ["wasdir", "wasfile"]);

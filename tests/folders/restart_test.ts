@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { tempFolder } from "../policies/ruled_node.ts";
+import { slow } from "../support/form.ts";
 import { lux9, ok, run } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { filesIn, plain } from "./synced_folder.ts";
@@ -55,7 +56,7 @@ Deno.test("a folder catches up after a restart, and a volume from a backup does 
   });
 });
 
-Deno.test("offline edits stay edits after the home and its folder have moved to another disk", async () => {
+slow.test("offline edits stay edits after the home and its folder have moved to another disk", async () => {
   using scratch = tempFolder();
   const disk = `${scratch.path}/disk`;
   const home = `${disk}/home`;

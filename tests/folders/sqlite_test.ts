@@ -95,11 +95,10 @@ interopTest("a database and its journals are one in plain folders", missing, asy
 
   await t.step("a conflict takes the journal along, also an ignored or a large one", async () => {
     for (
-      const [mode, work, rows] of [["wal", add(5000), 5050], [
-        "delete",
-        `pragma cache_size=1; begin; ${add(500)}`,
-        50,
-      ]] as const
+      const [mode, work, rows] of [
+        ["wal", add(5000), 5050],
+        ["delete", `pragma cache_size=1; begin; ${add(500)}`, 50],
+      ] as const
     ) {
       const [f, g] = await pair({ ".lux9ignore": "*-wal\n*-shm\n*-journal\n" }, mode);
       await g.whilePaused(async () => {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { order } from "../../faces/client/control/mod.ts";
 import { FolderNode, settle } from "./synced_folder.ts";
+import { slow } from "../support/form.ts";
 
 Deno.test("a save that undoes an incoming edit which was read is reported, and that version outlasts the thinning of history", async () => {
   await using lab = await FolderNode.start();
@@ -30,7 +31,7 @@ const OLD = "one\ntwo\nthree\nfour\n";
 const INCOMING = `${OLD}call the dentist\n`;
 const SAVED = OLD.replace("one", "ONE");
 
-Deno.test("a save that undoes an incoming edit keeps it as a conflict file, unless a program has read it", async () => {
+slow.test("a save that undoes an incoming edit keeps it as a conflict file, unless a program has read it", async () => {
   await using lab = await FolderNode.start();
   const unread = ["unread", "renamedOver", "readAfterSave", "earlierRead", "scanned", "restarted"];
   const read = ["onDisk", "inTree", "beforeRestart", "afterRestart"];
@@ -67,7 +68,7 @@ Deno.test("a save that undoes an incoming edit keeps it as a conflict file, unle
   assert.deepEqual((await f.status()).undoneEdits?.map(({ path }) => path).sort(), read.sort());
 });
 
-Deno.test("a save that undoes an unread edit is not merged with a later edit", async () => {
+slow.test("a save that undoes an unread edit is not merged with a later edit", async () => {
   await using lab = await FolderNode.start();
   const f = await lab.folder({ "list.txt": `top\n\n${OLD}` }).add();
   await f.put("list.txt", `top\n\n${INCOMING}`);
@@ -80,7 +81,7 @@ Deno.test("a save that undoes an unread edit is not merged with a later edit", a
   await f.has({ "list.txt": `TOP\n\n${INCOMING}`, "list.txt.conflict": `top\n\n${OLD}` });
 });
 
-Deno.test("a large file that is saved over an unread version keeps that version", async () => {
+slow.test("a large file that is saved over an unread version keeps that version", async () => {
   await using lab = await FolderNode.start();
   const old = "0123456789".repeat(300_000);
   const f = await lab.folder({ large: old }).add();

@@ -55,11 +55,13 @@ async function* yaml2json(node: GalleryNode, folder: string): AsyncIterable<Resu
       const came = await node.read(`/x/yaml2json:compact=true${await node.put(input)}`);
       const name = `${basename(file, ".yaml")}/${i}`;
       if (example.fail) yield ["YAML, to refuse", name, came instanceof Refusal ? undefined : "accepted"];
-      else {yield [
+      else {
+        yield [
           "YAML",
           name,
           judge(came, (text) => isDeepStrictEqual(values(text), values(json || "null"))),
-        ];}
+        ];
+      }
     }
   }
 }
@@ -115,11 +117,10 @@ async function* xlsx(node: GalleryNode, folder: string): AsyncIterable<Result> {
 }
 
 async function* thumbnail(node: GalleryNode, folder: string): AsyncIterable<Result> {
-  const sets = [["PngSuite", "image-png/tests/pngsuite", 32], [
-    "EXIF",
-    "exif-orientation-examples",
-    256,
-  ]] as const;
+  const sets = [
+    ["PngSuite", "image-png/tests/pngsuite", 32],
+    ["EXIF", "exif-orientation-examples", 256],
+  ] as const;
   for (const [suite, place, size] of sets) {
     const pairs: [string, string][] = [];
     for (const path of files(join(folder, place), /\.(png|jpg)$/)) {

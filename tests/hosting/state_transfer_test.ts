@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { hostingNode } from "../../services/hosting/testing/hosting.ts";
 import { sh } from "../interop/fuse/rig.ts";
-import { slow } from "../support/form.ts";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
 import { packState } from "../../cli/hosting/state_archive.ts";
 import { mkdtempDisposableSync } from "node:fs";
@@ -52,6 +52,8 @@ Deno.test("server export and import", async (t) => {
     assert.match((await lux9("server", "export", "bare", archive, "--home", home)).err, /no state to export/);
     assert.equal((await node.status("bare")).pid, pid);
   });
+
+  if (IS_SHORT) return;
 
   await t.step("kv gets its exported keys, and its previous state can be imported again", async () => {
     await node.order("add", "kv", { builtin: "kv", at: "/kv" });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { which } from "../interop/command.ts";
+import { slow } from "../support/form.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
@@ -203,7 +204,7 @@ Deno.test("who is asking by HTTP", async (t) => {
   });
 });
 
-Deno.test("by HTTP the owner sees what other nodes export, and other users do not", async () => {
+slow.test("by HTTP the owner sees what other nodes export, and other users do not", async () => {
   const yaml = `${ALICE}\nmesh: {listen: ["tcp!127.0.0.1!0"], discover: false}`;
   await using alpha = await HttpRig.start({ yaml, data: "folder" });
   await using beta = await HttpRig.start({ yaml, data: "folder" });

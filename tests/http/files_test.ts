@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Tree } from "../../9p/mod.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
@@ -204,10 +205,12 @@ Deno.test("moves and uploads between mounts", async (t) => {
       await expect(201, put(rig, `/mem/trip/day/${i}`, "x".repeat(i < 2 ? 1 : 30_000)));
     }
     for (
-      const [from, to] of [["trip", "trip"], ["trip", "new"], ["trip/day/9", "trip/old"], [
-        "trip/day/9",
-        "new",
-      ]]
+      const [from, to] of [
+        ["trip", "trip"],
+        ["trip", "new"],
+        ["trip/day/9", "trip/old"],
+        ["trip/day/9", "new"],
+      ]
     ) {
       for (const verb of ["move", "copy"]) {
         assert.match(await expect(507, post(verb, `/mem/${from}`, `/data/${to}`)), /allows 20000/);
@@ -238,6 +241,8 @@ Deno.test("moves and uploads between mounts", async (t) => {
     await expect(404, finish());
     assert.deepEqual(await stored("/data/moved"), ["old"]);
   });
+
+  if (IS_SHORT) return;
 
   await t.step("a recipe goes on computing, and a broken one is no obstacle", async ({ name }) => {
     if (!skipUnless(name, WASMTIME)) return;

@@ -71,18 +71,21 @@ interopTest("a fleet", missing, (t) =>
         cp plain-config .ssh/config; rm ann/.ssh/rc; [ ! -e ran ]; [ "$(cat ann/logins)" = login ]`,
         "pi: unchanged…",
       ));
-    await t.step("a repeated run keeps withdrawals, an edit grants, and unlisted members are named", () =>
-      shows(
-        `(cat copy.yaml; echo 'export: [{path: /data, to: [nas]}]') > pi.yaml
+    await t.step(
+      "a repeated run keeps withdrawals, an edit grants, and unlisted members are named",
+      () =>
+        shows(
+          `(cat copy.yaml; echo 'export: [{path: /data, to: [nas]}]') > pi.yaml
         echo 'hosts: [{host: ann@pi, role: member, config: pi.yaml}]' > one.yaml
         lux9 deploy one.yaml > /dev/null
         lux9 mesh role pi reader; ssh ann@pi .local/bin/lux9 mesh deny nas /data
         lux9 deploy one.yaml
         sed -i s/member/admin/ one.yaml; sed -i 's/nas]/nas], write: true/' pi.yaml
         lux9 deploy one.yaml`,
-        "…pi: unchanged…made it a reader, and it stays one…export: /data to nas was later withdrawn…not in one.yaml: …gate…" +
-          "pi: changed…role to admin…export: …nas…",
-      ));
+          "…pi: unchanged…made it a reader, and it stays one…export: /data to nas was later withdrawn…not in one.yaml: …gate…" +
+            "pi: changed…role to admin…export: …nas…",
+        ),
+    );
     await t.step("a repeated run keeps a folder and a server that were added on the host", () =>
       shows(
         `ssh ann@pi 'mkdir photos; .local/bin/lux9 folder add ./photos /data/photos; .local/bin/lux9 server add kv --at /kv'
@@ -129,8 +132,10 @@ interopTest("a fleet", missing, (t) =>
         "…over 0.5.0…kept\nnas: unchanged…",
       );
     });
-    await t.step("a dry run on an empty host sees that its name is taken", () =>
-      shows("lux9 deploy dan@box --name gate --dry-run", "…The name gate is taken…"));
+    await t.step(
+      "a dry run on an empty host sees that its name is taken",
+      () => shows("lux9 deploy dan@box --name gate --dry-run", "…The name gate is taken…"),
+    );
     await t.step("a noexec home and a shared home are named, before any upload", () =>
       shows(
         `on_box() { nsenter -t "$(ip netns pids box | head -1)" -m "$@"; }
@@ -187,6 +192,8 @@ interopTest("a fleet", missing, (t) =>
         cmp copy/key old-key || :`,
         '…"invitation": "used"…"node": "disk"…differ…',
       ));
-    await t.step("unshare removes the declaration", () =>
-      shows("lux9 unshare notes; ! grep nas .local/share/lux9/lux9.yaml", "…"));
+    await t.step(
+      "unshare removes the declaration",
+      () => shows("lux9 unshare notes; ! grep nas .local/share/lux9/lux9.yaml", "…"),
+    );
   }));

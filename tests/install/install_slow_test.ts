@@ -86,10 +86,11 @@ Deno.test("lux9 as npm installs it", async (t) => {
 
     await t.step("from a package, without HOME and with one that may not be written", async () => {
       const { PATH } = env("packed");
-      const places: Record<string, string>[] = [{}, { HOME: "/proc" }, {
-        HOME: home,
-        XDG_CACHE_HOME: "relative",
-      }];
+      const places: Record<string, string>[] = [
+        {},
+        { HOME: "/proc" },
+        { HOME: home, XDG_CACHE_HOME: "relative" },
+      ];
       for (const place of places) {
         const env = { PATH, ...place };
         const said = await run(["lux9", "version"], { cwd: home, env, clearEnv: true, ...user });

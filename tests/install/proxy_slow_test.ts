@@ -73,8 +73,10 @@ interopTest(
       const [cert, key] = ["mirror.crt", "mirror.key"].map((name) =>
         Deno.readTextFileSync(`${folder}/${name}`)
       );
-      await using mirror = Deno.serve({ ...LOOPBACK, cert, key }, (request) =>
-        answer(new URL("/", request.url).href, request));
+      await using mirror = Deno.serve(
+        { ...LOOPBACK, cert, key },
+        (request) => answer(new URL("/", request.url).href, request),
+      );
       const registry = `https://127.0.0.1:${mirror.addr.port}/`;
       assert.match((await start(folder, registry, "")).stderr, /UnknownIssuer.*cafile/s);
       const { stdout, stderr } = await start(folder, registry, `cafile=${folder}/ca.crt`);

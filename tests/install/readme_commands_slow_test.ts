@@ -34,7 +34,8 @@ interface Promised {
 const NOT_RUN: Readonly<Record<string, string>> = {
   "./lux9 test": "it would run this test",
   "lux9 init": "it asks questions, which tests/terminal/init_slow_test.ts answers",
-  'npm install -g --prefix ~/.local --allow-git=root "git+file://$PWD"': "install_slow_test.ts runs this line",
+  'npm install -g --prefix ~/.local --allow-git=root "git+file://$PWD"':
+    "install_slow_test.ts runs this line",
 };
 
 const DEMO: Promised = { script: 'cd "$CHECKOUT"; run > ~/said; grep -q "All steps worked" ~/said' };

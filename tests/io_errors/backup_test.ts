@@ -125,7 +125,7 @@ slow(backupTest)("put, get, export and restore", async (t, node, docs, top) => {
   });
 });
 
-faultTest("a node that starts during an error", (t) =>
+slow(faultTest)("a node that starts during an error", (t) =>
   inFolder(async (top) => {
     const node = { home: `${top}/home` };
     const key = ["--key", `${top}/key`];

@@ -14,10 +14,10 @@ sandboxTest(
 );
 
 for (
-  const [condition, cause] of [["linux-4.18", /needs Linux 5\.3/], [
-    "no-user-namespaces",
-    /user namespaces/,
-  ]] as const
+  const [condition, cause] of [
+    ["linux-4.18", /needs Linux 5\.3/],
+    ["no-user-namespaces", /user namespaces/],
+  ] as const
 ) {
   sandboxTest(`${condition}: exec names what it needs`, async () => {
     await using machine = await restricted(condition);

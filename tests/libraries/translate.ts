@@ -15,11 +15,14 @@ export async function translate(
   input: string,
   more: Partial<RunRequest> = {},
 ): Promise<Translated> {
-  const request = requestOf({ module, argv: [] }, {
-    stdin: { kind: "bytes", bytes: new TextEncoder().encode(input) },
-    output: { inlineBytesMax: 1024 * 1024, spool: "" },
-    timeMs: 600_000,
-  });
+  const request = requestOf(
+    { module, argv: [] },
+    {
+      stdin: { kind: "bytes", bytes: new TextEncoder().encode(input) },
+      output: { inlineBytesMax: 1024 * 1024, spool: "" },
+      timeMs: 600_000,
+    },
+  );
   const { output, stderr, failure } = await engine.run({ ...request, ...more });
   const decoder = new TextDecoder();
   return {

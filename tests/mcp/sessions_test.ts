@@ -49,10 +49,10 @@ Deno.test("MCP", async (t) => {
     assert.equal((await history("/data/lost/key")).versions[0].size, 7);
     const [{ path, source }] = (await history("/data")).deleted;
     await call("restore", { path, source });
-    assert.deepEqual([await text("lost/key"), (await tree.stat("/data/lost/key")).mode & 0o777], [
-      "private",
-      0o600,
-    ]);
+    assert.deepEqual(
+      [await text("lost/key"), (await tree.stat("/data/lost/key")).mode & 0o777],
+      ["private", 0o600],
+    );
     await ok("mcp", "undo", id, ...home);
     await assert.rejects(tree.stat("/data/lost"));
   });

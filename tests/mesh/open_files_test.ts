@@ -83,6 +83,8 @@ interopTest(
       [first, second].forEach((fd) => closeSync(fd));
     });
 
+    if (IS_SHORT) return;
+
     await test.step("a long transaction locks its database on the other node, until it ends or falls silent", async () => {
       await create("long.db", "DELETE");
       using writer = new DatabaseSync(`${A}/long.db`);
@@ -112,8 +114,6 @@ interopTest(
       using heir = new DatabaseSync(`${B}/dead.db`);
       assert.equal(heir.prepare("SELECT count(*) n FROM t").get()!.n, 40);
     });
-
-    if (IS_SHORT) return;
 
     await test.step("restore finds the previous version of a renamed database", async () => {
       await create("draft.db", "DELETE");

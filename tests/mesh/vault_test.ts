@@ -53,6 +53,8 @@ interopTest(
       await alpha.stop();
     });
 
+    if (IS_SHORT) return;
+
     await t.step("a first copy comes from the vault, and changes go both ways", async () => {
       await beta.start();
       await lab.subscribe(beta);
@@ -78,8 +80,6 @@ interopTest(
       assert.equal((await run("grep", ["-rl", "MARKER", attic.home])).stdout, "");
       assert.equal((await run("find", [attic.home, "-name", "*MARKER*"])).stdout, "");
     });
-
-    if (IS_SHORT) return;
 
     await t.step("its restore points are files", async () => {
       assert.equal(await alpha.run("cat", "/restore-points/attic/data/latest/answer"), "MARKER-answer");

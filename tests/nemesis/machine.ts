@@ -157,10 +157,12 @@ export class Machine implements AsyncDisposable {
       const folder = await client.walk(client.root, "data", ...names);
       await eachOf(await client.list(folder), async ({ name, qid }) => {
         if (qid.type & Qt.DIR) await visit(client, [...names, name]);
-        else {tree.set(
+        else {
+          tree.set(
             [...names, name].join("/"),
             await bytesOf(client, folder, name).catch((thrown) => thrown),
-          );}
+          );
+        }
       });
     });
     return tree;

@@ -13,6 +13,7 @@ import { LIMITS } from "../../servers/net/conversations.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { Background } from "./background.ts";
 
@@ -203,6 +204,8 @@ allow: {alpha: {${alpha}}, gamma: {net: ["127.0.0.0/8:*"]}, "user:ann": {net: ["
     assert.equal(await text(other.data), "alive");
     await one.order("hangup");
   });
+
+  if (IS_SHORT) return;
 
   await t.step("limits the conversations of each user", async () => {
     const files = [];

@@ -81,9 +81,10 @@ Deno.test("outbound: gives a running node a proxy and certificates", (t) =>
         ["hook.invalid", "s3.invalid"].map((host) => `${host} Basic ${btoa("ann:SECRET")}`),
       );
       await apply({ outbound });
-      await using token = await Tree.dial({ net: "unix", path: socketOf(home) }, {
-        uname: delegatedUname({}),
-      });
+      await using token = await Tree.dial(
+        { net: "unix", path: socketOf(home) },
+        { uname: delegatedUname({}) },
+      );
       await assert.rejects(token.readText("/configuration/running.yaml"), /denied|owner/i);
       await assert.rejects(token.writeFile("/configuration/ctl", "apply bytes=2\n{}"), /denied|owner/i);
     });

@@ -35,14 +35,17 @@ Deno.test(name, { ignore: !skipUnless(name, PROMETHEUS) }, () =>
     assert.equal((await fetch(`http://${address}/metrics`, { method: "HEAD" })).status, 401);
 
     let isStrained = true;
-    await using staged = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async () =>
-      new Response(
-        await nodeMetrics(stagedFacts(isStrained), overviewOf(stagedFacts(isStrained)), [{
-          name: "nas",
-          level: isStrained ? "attention" : "ok",
-          problems: [],
-        }]),
-      ));
+    await using staged = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      async () =>
+        new Response(
+          await nodeMetrics(stagedFacts(isStrained), overviewOf(stagedFacts(isStrained)), [{
+            name: "nas",
+            level: isStrained ? "attention" : "ok",
+            problems: [],
+          }]),
+        ),
+    );
     const stagedAddress = `127.0.0.1:${staged.addr.port}`;
     await using prometheus = await startPrometheus(folder, [address, stagedAddress], token);
     const has = (query: string) => until(query, () => prometheus.finds(query), 60_000);

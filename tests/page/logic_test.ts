@@ -182,11 +182,11 @@ Deno.test("the editor merges edits to different lines, and marks only those that
   const merge = (theirs: string, yours: string) =>
     mergeEdits(lines("abcde"), [lines(theirs), lines(yours)], ["T", "Y"]);
   for (
-    const [theirs, yours, both] of [["abcdE", "Abcde", "AbcdE"], ["aBcde", "abCde", "aBCde"], [
-      "bcdE",
-      "abxcdE",
-      "bxcdE",
-    ]]
+    const [theirs, yours, both] of [
+      ["abcdE", "Abcde", "AbcdE"],
+      ["aBcde", "abCde", "aBCde"],
+      ["bcdE", "abxcdE", "bxcdE"],
+    ]
   ) {
     assert.deepEqual(merge(theirs, yours), { text: lines(both), hasConflict: false });
   }

@@ -256,11 +256,14 @@ Deno.test("a client that reads no replies holds a part of the pool, until it is 
   const socket = await dial(node.address);
   const stall = Promise.withResolvers<null>();
   let isStalled = false;
-  await using client = await Client.start({
-    read: (into) => isStalled ? stall.promise : socket.read(into),
-    write: (bytes) => socket.write(bytes),
-    close: () => (stall.resolve(null), socket.close()),
-  }, { msize: PAGE_BYTES + 24 });
+  await using client = await Client.start(
+    {
+      read: (into) => isStalled ? stall.promise : socket.read(into),
+      write: (bytes) => socket.write(bytes),
+      close: () => (stall.resolve(null), socket.close()),
+    },
+    { msize: PAGE_BYTES + 24 },
+  );
   const file = await fileOf(client);
   const { exchanged } = instance.pools.counts();
   isStalled = true;

@@ -18,9 +18,10 @@ Deno.test("isolated servers exchange pages, each in a pool of its own, which end
     await using node = await hostingNode(
       "mounts: [{at: /m, mem: {}, isolated: true}, {at: /h, host: a, isolated: true}]",
     );
-    await using tree = await Tree.dial({ net: "unix", path: socketOf(node.home) }, {
-      msize: PAGE_BYTES + 24,
-    });
+    await using tree = await Tree.dial(
+      { net: "unix", path: socketOf(node.home) },
+      { msize: PAGE_BYTES + 24 },
+    );
     const pagesOf = async (name: string) => (await node.status(name)).pages;
     Deno.writeFileSync(`${node.home}/a/file`, new Uint8Array());
     for (const at of ["/m", "/h"]) {

@@ -14,12 +14,10 @@ async function batch(log: AuditLog, count = 2): Promise<void> {
 Deno.test("audit: changes, refusals, and the reads that a policy asks for", async () => {
   await using node = await ruledNode("mounts: [{ at: /data, mem: {} }]\naudit: { owner: false }");
   await fill(node.owner, "/data/d/", "/data/d/watched", "/data/d/plain");
-  await node.rule({ audit: "read", who: "eve", path: "/**/watched" }, {
-    deny: "remove",
-    who: "eve",
-    path: "/**/plain",
-    reason: "kept",
-  });
+  await node.rule(
+    { audit: "read", who: "eve", path: "/**/watched" },
+    { deny: "remove", who: "eve", path: "/**/plain", reason: "kept" },
+  );
   const eve = await node.as("eve");
   const odd = '/data/d/"\n{"batch":\u001b';
   await eve.readFile("/data/d/plain");

@@ -4,9 +4,11 @@ import { guestRole } from "../../policies/mod.ts";
 import { unsentStages } from "../../services/overview/outcomes.ts";
 import { meshOf, ruledNode, tempFolder } from "./ruled_node.ts";
 
-const MESH = meshOf({ alpha: "admin", beta: "member", gamma: "reader", delta: "member" }, {
-  data: { beta: "write", gamma: "read" },
-}, ["retired"]);
+const MESH = meshOf(
+  { alpha: "admin", beta: "member", gamma: "reader", delta: "member" },
+  { data: { beta: "write", gamma: "read" } },
+  ["retired"],
+);
 
 /** The reason for which the text is refused, by `policy test` and by the save alike. */
 async function refusalOf(node, text, folder = "/policies") {
@@ -65,11 +67,11 @@ Deno.test("a denial for a role covers the guests that were invited with it, and 
   node.policies.setMesh(meshOf({ alpha: "admin", aunt: guestRole("reader") }, { data: { aunt: "read" } }));
   assert.match(await refusalOf(node, deny("read", "role:reader", "/data/private")), /aunt can get round it/);
   for (
-    const [who, except, maySync] of [["role:reader", undefined, false], ["role:member", undefined, true], [
-      "everyone",
-      "role:reader",
-      false,
-    ]]
+    const [who, except, maySync] of [
+      ["role:reader", undefined, false],
+      ["role:member", undefined, true],
+      ["everyone", "role:reader", false],
+    ]
   ) {
     await node.rule({ deny: "sync", who, except, path: "/data" });
     assert.equal(node.policies.maySync("aunt", "data"), maySync, who);

@@ -3,6 +3,7 @@ import { type CopySide, copyTree, O, remoteSide, S, type Tree } from "../../9p/m
 import { parseLimit } from "../../services/quotas/settings.ts";
 import { Random } from "../fuzz/random.ts";
 import { fill, outcome, ruledNode, tempFolder } from "./ruled_node.ts";
+import { slow } from "../support/form.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 
@@ -84,7 +85,7 @@ Deno.test("quotas: an overwrite that fits the old room is taken, and a refused o
   assert.equal(await node.text("/quota/volumes/data/bytes"), "used 0\nlimit 500\n");
 });
 
-Deno.test("quotas: what is counted is what a listing adds up to, through random changes and restores", async () => {
+slow.test("quotas: what is counted is what a listing adds up to, through random changes and restores", async () => {
   const random = new Random(39);
   await using node = await ruledNode("");
   const { owner } = node;

@@ -5,6 +5,7 @@ import { parsePolicy, standIn } from "../../policies/text/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { ALL_ACTIONS, NAMES, randomRules, reference } from "./reference.ts";
 import { fill, outcome, ruledNode } from "./ruled_node.ts";
+import { slow } from "../support/form.ts";
 import { nextSecond } from "../support/clock_ticks.ts";
 
 const SEED = Number(Deno.env.get("LUX9_SEED") ?? 18);
@@ -41,7 +42,7 @@ Deno.test(`may: 1,000 rules decide as the reference does (seed ${SEED})`, () => 
   assert.equal(seen.size, 3);
 });
 
-Deno.test(`1,000 rules hold as the reference says, through every way in which a file is shown (seed ${SEED})`, async () => {
+slow.test(`1,000 rules hold as the reference says, through every way in which a file is shown (seed ${SEED})`, async () => {
   const random = new Random(SEED);
   await using node = await ruledNode(
     "mounts: [{ at: /again, volume: data }, { at: /union/it, mem: {} }, { at: /r, mem: {} }]",

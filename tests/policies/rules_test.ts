@@ -152,11 +152,10 @@ Deno.test("policies: an allow passes over permission bits, and makes nobody the 
 Deno.test("policies: bind and attach", async () => {
   await using node = await ruledNode();
   await fill(node.owner, "/data/a/", "/data/b/");
-  await node.rule({ allow: "bind", who: "ann", path: ["/data/a", "/anns"] }, {
-    deny: "attach",
-    who: "eve",
-    path: "/",
-  });
+  await node.rule(
+    { allow: "bind", who: "ann", path: ["/data/a", "/anns"] },
+    { deny: "attach", who: "eve", path: "/" },
+  );
   const ann = await node.as("ann");
   await is("EACCES", ann.writeFile("/ctl", "bind /data/b /anns/b"));
   await is("ok", ann.writeFile("/ctl", "bind /data/a /anns/a\nunmount /anns/a"));
@@ -171,11 +170,10 @@ Deno.test("policies: agreed rules govern other nodes only, and sync is decided f
   const agree = (...rules: object[]) => policies.setAgreed(new Map([["m.yaml", JSON.stringify({ rules })]]));
   await fill(node.owner, "/data/f");
   policies.setMesh(meshOf({ beta: "reader" }, { data: { beta: "read" } }));
-  await agree({ deny: "all", who: "everyone", path: "/data/f" }, {
-    allow: "all",
-    who: "node:beta",
-    path: "/",
-  });
+  await agree(
+    { deny: "all", who: "everyone", path: "/data/f" },
+    { allow: "all", who: "node:beta", path: "/" },
+  );
   const beta = await node.as("node:beta");
   await is("EACCES", beta.readFile("/data/f"));
   await is("ENOENT", beta.readFile("/status"));

@@ -44,10 +44,10 @@ Deno.test("a server's errors and files reach the right people", async (t) => {
 
   await t.step("an exception reaches the owner and the log, with the path that failed", async () => {
     for (
-      const [name, text] of [["fault", /private in a read/], [
-        "relayed",
-        /\/data\/private in the node's tree/,
-      ]] as const
+      const [name, text] of [
+        ["fault", /private in a read/],
+        ["relayed", /\/data\/private in the node's tree/],
+      ] as const
     ) {
       for (const tree of [anybody, token]) {
         await assert.rejects(tree.readText(`/s/${name}`), { message: /^The server s failed: .* why$/ });

@@ -28,11 +28,12 @@ for (const [store, dialect] of [["host", "9P2000"], ["mem", "9P2000.L"]] as cons
     await using world = await World.start();
     const far = await world.client(world.far);
     for (
-      const [job, folders, files] of [["ls", 10, 200], ["cat", 1, 20], ["git", 10, 100], [
-        "tar",
-        0,
-        0,
-      ]] as const
+      const [job, folders, files] of [
+        ["ls", 10, 200],
+        ["cat", 1, 20],
+        ["git", 10, 100],
+        ["tar", 0, 0],
+      ] as const
     ) {
       await far.mkdir(`/${store}/${job}`);
       for (const i of range(folders)) await far.mkdir(`/${store}/${job}/d${i}`);

@@ -98,12 +98,10 @@ Deno.test("up --detach, kills of Workers under load, ps and down", (t) =>
       assert.match(await ok("ps", ...at), /^state-data +worker +running .* [1-9]\d* +killed on request/m);
       const rows: ProcStatus[] = JSON.parse(await ok("ps", "--json", ...at));
       const { state, restarts, lastReason, ...http } = rows.find(({ name }) => name === "http")!;
-      assert.deepEqual([http.pid, state, restarts, lastReason], [
-        pid,
-        "running",
-        amount(1, 10),
-        "killed on request",
-      ]);
+      assert.deepEqual(
+        [http.pid, state, restarts, lastReason],
+        [pid, "running", amount(1, 10), "killed on request"],
+      );
     });
 
     await t.step(

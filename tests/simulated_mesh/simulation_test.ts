@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { slow } from "../support/form.ts";
 import { seeds } from "../support/seeds.ts";
 import { Random } from "../fuzz/random.ts";
 import { flush, leave, remove } from "./deeds.ts";
@@ -14,7 +15,7 @@ Deno.test("they do so in an overlay too, on a ring and where all are neighbours"
   for (const seed of seeds(2, 40)) for (const degree of [2, 6]) await simulateMany(seed, 1, { degree });
 });
 
-Deno.test("schedules that failed once: a crash after leaving, a join at a removed admin, a new role in mid-exchange, nobody left to ask, the same text twice", async () => {
+slow.test("schedules that failed once: a crash after leaving, a join at a removed admin, a new role in mid-exchange, nobody left to ask, the same text twice", async () => {
   for (const seed of [200, 962, 1556, 2467, 33137, 33157, 41738, 42233]) await simulate(scheduleOf(seed));
 });
 

@@ -33,6 +33,8 @@ Deno.test("from a folder to a vault", async (t) => {
   Deno.writeTextFileSync(key, await newPaperKey());
   await on("vault", "add", "data", usb, "--key", key);
 
+  if (IS_SHORT) return;
+
   await t.step("vault sync finds a change without an event, and waits for an open file", async () => {
     Deno.linkSync(f.at("old/0.txt"), `${scratch}/outside`);
     Deno.writeTextFileSync(`${scratch}/outside`, "unnoticed");
@@ -44,8 +46,6 @@ Deno.test("from a folder to a vault", async (t) => {
     assert.equal(await node.read("/vol/back/f1/old/0.txt"), "unnoticed");
     assert.equal(await node.read("/vol/back/f1/open"), "written");
   });
-
-  if (IS_SHORT) return;
 
   await t.step("so does a snapshot", async () => {
     Deno.writeTextFileSync(`${scratch}/outside`, "unnoticed again");

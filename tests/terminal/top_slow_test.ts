@@ -49,8 +49,11 @@ Deno.test(
       await on("beta", "join", (await on("alpha", "invite")).trim(), "--name", "beta");
       await on("alpha", "share", "data");
       await terminal.shows(/^alpha in lab.*1 of 1 other in reach.*beta +member +direct.*data +\/data/s);
-      await until("beta hears of the volume", async () =>
-        /subscribe data/.test(await on("beta", "mesh", "status")), 30_000);
+      await until(
+        "beta hears of the volume",
+        async () => /subscribe data/.test(await on("beta", "mesh", "status")),
+        30_000,
+      );
       await on("beta", "subscribe", "data");
       const bytes = new Uint8Array(4 << 20);
       for (let at = 0; at < bytes.length; at += 65_536) {
@@ -60,9 +63,7 @@ Deno.test(
       await terminal.shows(/data +sending to beta .* so far/);
       assert.match(await on("alpha", "top"), /^alpha in lab.*^4 Conflicts: 1/ms);
       assert.deepEqual(
-        (await alpha.errors()).filter(({ path }) =>
-          /^\/(mesh\/status|health|advice|proc)/.test(path ?? "")
-        ),
+        (await alpha.errors()).filter(({ path }) => /^\/(mesh\/status|health|advice|proc)/.test(path ?? "")),
         [],
       );
 

@@ -5,7 +5,7 @@ import { thinPowerLoss } from "../crash/power_loss.ts";
 import { cannotRecord } from "../crash/record_run.ts";
 import { ThinRun } from "../crash/thin_run.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { amount } from "../support/form.ts";
+import { amount, slow } from "../support/form.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { LoopDisk, loopDisksMissing } from "./loop_disk.ts";
@@ -15,17 +15,21 @@ interopTest("power loss: a thin folder and its volume lose no version", cannotRe
   assert.ok(await thinPowerLoss({ seed, count: amount(20, 100), log: console.log }) > 0);
 });
 
-interopTest("power loss: a duplicate is on disk before its original is removed", cannotRecord(), async () => {
-  // With this seed, only photo 3 is removed, and its duplicate stays.
-  const run = await ThinRun.record(795);
-  const removal = run.steps.findIndex((step) => step.kind === "remove" && step.path === "photos/3");
-  const synced = run.steps.findIndex((step) => step.kind === "syncBegins" && step.path === "photos/4");
-  assert.ok(synced >= 0 && synced < removal, `synced at step ${synced}, and removed at ${removal}`);
-  for (const seed of [1, 2]) assert.ok(await run.check(removal + 3, seed), "the folder is still thin");
-  await Deno.remove(run.folder, { recursive: true });
-});
+slow(interopTest)(
+  "power loss: a duplicate is on disk before its original is removed",
+  cannotRecord(),
+  async () => {
+    // With this seed, only photo 3 is removed, and its duplicate stays.
+    const run = await ThinRun.record(795);
+    const removal = run.steps.findIndex((step) => step.kind === "remove" && step.path === "photos/3");
+    const synced = run.steps.findIndex((step) => step.kind === "syncBegins" && step.path === "photos/4");
+    assert.ok(synced >= 0 && synced < removal, `synced at step ${synced}, and removed at ${removal}`);
+    for (const seed of [1, 2]) assert.ok(await run.check(removal + 3, seed), "the folder is still thin");
+    await Deno.remove(run.folder, { recursive: true });
+  },
+);
 
-Deno.test("power loss: a removal holds although the index lacks the file's last edit", () =>
+slow.test("power loss: a removal holds although the index lacks the file's last edit", () =>
   inFolder(async (top) => {
     const home = `${top}/home`;
     const folder = `${top}/folder`;
@@ -62,7 +66,7 @@ Deno.test("power loss: a removal holds although the index lacks the file's last 
     });
   }));
 
-interopTest(
+slow(interopTest)(
   "power loss: a folder that was just added is not made again where its disk is missing",
   await loopDisksMissing(),
   () =>

@@ -32,10 +32,15 @@ export function zipParts(files: Files, gapBytes = 0): [members: Uint8Array, dire
   }
   const count = Object.keys(files).length;
   const records = Buffer.concat(directory);
-  const end = fields([4, 0x06054b50], [4, 0], [2, count], [2, count], [4, records.length], [
-    4,
-    offset + gapBytes,
-  ], [2, 0]);
+  const end = fields(
+    [4, 0x06054b50],
+    [4, 0],
+    [2, count],
+    [2, count],
+    [4, records.length],
+    [4, offset + gapBytes],
+    [2, 0],
+  );
   return [Buffer.concat(members), Buffer.concat([records, end])];
 }
 

@@ -323,10 +323,10 @@ test(
       return JSON.parse(new TextDecoder().decode(await file.getxattr("user.lux9.explain")));
     };
     const first = await explain();
-    deepStrictEqual(first.stages.map(({ name, from }: { name: string; from: string }) => [name, from]), [[
-      "csv2json",
-      "run",
-    ], ["sort", "run"]]);
+    deepStrictEqual(first.stages.map(({ name, from }: { name: string; from: string }) => [name, from]), [
+      ["csv2json", "run"],
+      ["sort", "run"],
+    ]);
     strictEqual(first.inputs[0].path, "/data/t.csv");
     ok(first.stages[0].about.wallUs > 0);
     deepStrictEqual((await explain()).stages.map(({ from }: { from: string }) => from), ["cache", "cache"]);

@@ -29,7 +29,7 @@ interopTest("a translator that asks for the date gets it", whyNot(), async (t) =
   }
   const isCached = async (pipeline: string) =>
     JSON.parse((await lux9("explain", "--json", `/x/${pipeline}/data/input`)).stdout).stages[0].from ===
-      "cache";
+    "cache";
   await install("eval", EVAL);
   await install("fixed", EVAL, "clock: fixed");
   await install("early", "const loadedMs = Date.now(); export default () => String(loadedMs)");

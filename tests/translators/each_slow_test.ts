@@ -37,11 +37,10 @@ interopTest("a recipe with each, and lux9 compute", whyNot(), async (t) => {
     assert.deepEqual([await cat("all"), await runs()], ["changed\nx/y/d.txt\n", 3]);
     await put("in [1]/none/new.txt", "new\n");
     await tree.remove("/data/in [1]/x/y/d.txt");
-    assert.deepEqual([await ls("firsts"), await cat("all"), await runs()], [
-      ["a.txt", "none"],
-      "changed\nnew\n",
-      4,
-    ]);
+    assert.deepEqual(
+      [await ls("firsts"), await cat("all"), await runs()],
+      [["a.txt", "none"], "changed\nnew\n", 4],
+    );
   });
 
   await t.step("a link that cannot be followed is named in a warning", async () => {

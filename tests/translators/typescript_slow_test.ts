@@ -157,10 +157,10 @@ Deno.test("a translator in TypeScript", async (t) => {
     await Deno.writeTextFile(`${project}/manifest.yaml`, "name: dice\n");
     await Deno.writeTextFile(`${project}/cases.yaml`, "- {name: plain, input: a, output: a}\n");
     for (
-      const [load, note] of [["Date.now()", /no image.*date/], [
-        "Math.random()",
-        /no image.*uses random numbers/,
-      ]] as const
+      const [load, note] of [
+        ["Date.now()", /no image.*date/],
+        ["Math.random()", /no image.*uses random numbers/],
+      ] as const
     ) {
       const code = `${load}; export default (input) => input.text()`;
       await Deno.writeFile(`${project}/module.wasm`, scriptModule(code, {}, { files: [], lines: [] }));

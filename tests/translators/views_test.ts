@@ -159,11 +159,11 @@ export:
   await step("setuid and setgid end as by a write", async () => {
     await owner.writeFile("/second/s.json", "[0]");
     for (
-      const [user, before, after] of [["0", 0o6777, 0o6777], ["eve", 0o6777, 0o777], [
-        "ann",
-        0o2666,
-        0o2666,
-      ]] as const
+      const [user, before, after] of [
+        ["0", 0o6777, 0o6777],
+        ["eve", 0o6777, 0o777],
+        ["ann", 0o2666, 0o2666],
+      ] as const
     ) {
       await owner.setattr("/second/s.json", { mode: before });
       await (await node.as(user)).writeFile("/x/json/second/s.json/0", `"${user}"\n`);

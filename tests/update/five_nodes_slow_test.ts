@@ -45,10 +45,11 @@ await testShort([{
 
     await Deno.writeTextFile(`${beta.home}/lux9.yaml`, yaml(Math.ceil(8 * slowness())));
     await beta.run("apply");
-    const bad = [["crashes", /broken at work/], ["hangs", /it hung/], [
-      "loses the network",
-      /reach the mesh/,
-    ]] as const;
+    const bad = [
+      ["crashes", /broken at work/],
+      ["hangs", /it hung/],
+      ["loses the network", /reach the mesh/],
+    ] as const;
     for (const [at, [fault, reason]] of bad.entries()) {
       await roll(`9.3.${at}`, FAULTS[fault]);
       const { roll: stopped, nodes } = await statusWhen(

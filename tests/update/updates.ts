@@ -6,10 +6,10 @@ import type { UpdateStatus } from "../../services/update/roll/mod.ts";
 import { until } from "../support/slowness.ts";
 
 export function dial(home: string): Promise<Tree> {
-  return Tree.dial({ net: "unix", path: socketOf(home) }, {
-    ...processClaim(),
-    signal: AbortSignal.timeout(2000),
-  });
+  return Tree.dial(
+    { net: "unix", path: socketOf(home) },
+    { ...processClaim(), signal: AbortSignal.timeout(2000) },
+  );
 }
 
 /** Waits for a status of which something holds, through restarts and hangs of the node. */

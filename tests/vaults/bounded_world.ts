@@ -170,17 +170,20 @@ export class Member {
     let ask!: (ids: readonly Uint8Array[]) => void;
     // A kill can end `act` in the middle of a question, when nothing waits for `ask`.
     const ended = Promise.withResolvers<undefined>();
-    const served = serveReads({ secrets: [secret], work: `${store.folder}-work` }, {
-      store: vault,
-      replica: replicaOf(store),
-      known: () => Promise.resolve({ seen: memory.head, writers: undefined, self: incarnationOf(store) }),
-      nextQuestion: (last) => {
-        const question = Promise.withResolvers<readonly Uint8Array[]>();
-        ask = question.resolve;
-        answer.resolve(last);
-        return Promise.race([ended.promise, question.promise]);
+    const served = serveReads(
+      { secrets: [secret], work: `${store.folder}-work` },
+      {
+        store: vault,
+        replica: replicaOf(store),
+        known: () => Promise.resolve({ seen: memory.head, writers: undefined, self: incarnationOf(store) }),
+        nextQuestion: (last) => {
+          const question = Promise.withResolvers<readonly Uint8Array[]>();
+          ask = question.resolve;
+          answer.resolve(last);
+          return Promise.race([ended.promise, question.promise]);
+        },
       },
-    });
+    );
     await Promise.race([answer.promise, served]);
     try {
       return await act(async (ids) => {

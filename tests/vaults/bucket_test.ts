@@ -111,6 +111,8 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     await Promise.all(released);
   });
 
+  if (IS_SHORT) return;
+
   await t.step("unused objects stay for a day, and then go", async () => {
     await using bucket = inBucket(server);
     const copy = await bucket.world.copy();
@@ -155,8 +157,6 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     await bucket.update(copy);
     assert.deepEqual((await bucket.restored()).dump(), copy.dump());
   });
-
-  if (IS_SHORT) return;
 
   await t.step("pages, silence, a wrong clock and another region", async () => {
     await using bucket = inBucket(server);

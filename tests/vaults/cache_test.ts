@@ -41,6 +41,8 @@ Deno.test("a volume that is larger than its bound", async (t) => {
     );
   });
 
+  if (IS_SHORT) return;
+
   await t.step("takes and returns a file of several times the bound", async () => {
     await client.mkdir("/data/trip", 0o755);
     await client.writeFile("/data/trip/map", pinned);
@@ -53,8 +55,6 @@ Deno.test("a volume that is larger than its bound", async (t) => {
     assert.ok(peak < 20 * MB, `${peak} bytes in packs`);
     await until("the packs fit the bound", () => packBytes() < 8.5 * MB);
   });
-
-  if (IS_SHORT) return;
 
   await t.step("keeps pins, texts and the last used without the vault, and writers wait for it", async () => {
     await on("volume", "pin", "/data/trip");

@@ -5,6 +5,7 @@ import { readdirSync, renameSync } from "node:fs";
 import { isEvicted } from "../../faces/client/files/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { Errno } from "../../os/mod.ts";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { startNode } from "./vault_node.ts";
@@ -50,6 +51,8 @@ Deno.test("damage to a vault whose contents the node has", async (t) => {
     assert.equal((await row()).incident, undefined);
   });
 
+  if (IS_SHORT) return;
+
   await t.step("is marked by a read of a restore point, and its repair is reported", async () => {
     Deno.removeSync(packsIn(usb)[0]);
     await assert.rejects(photo(), { errno: Errno.EIO });
@@ -74,7 +77,7 @@ Deno.test("damage to a vault whose contents the node has", async (t) => {
   });
 });
 
-Deno.test("a bad bit in evicted contents marks the vault, and costs one file", async () => {
+slow.test("a bad bit in evicted contents marks the vault, and costs one file", async () => {
   await using node = await startNode();
   const { on, usb, key, client } = node;
   const photos = Array.from({ length: 30 }, (_, i) => [`/data/${i}.jpg`, randomBytes(100_000)] as const);

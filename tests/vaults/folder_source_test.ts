@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { isEvicted } from "../../faces/client/files/mod.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { MB } from "./cache_gauges.ts";
@@ -85,6 +86,8 @@ Deno.test("a bounded volume whose vault dies still has its synced folder", async
     await evicted("/data/photos/new/a");
     assert.ok(photos.get("a")!.equals(await client.readFile("/data/photos/new/a")));
   });
+
+  if (IS_SHORT) return;
 
   await t.step("a new vault gets all files, and replaces the dead one", async () => {
     await fails(/First run lux9 vault add data VAULT/, "vault", "rm", "data", usb);

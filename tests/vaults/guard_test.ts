@@ -1,6 +1,7 @@
 /** Every way of cutting a copy on demand off from its last source shows the guard's warning first. */
 import assert from "node:assert/strict";
 import { HttpRig } from "../http/rig.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 
@@ -45,6 +46,8 @@ Deno.test("the guard for the last copy warns beforehand", async (t) => {
     assert.match(await printed("share", "data", "--require", "tpm"), LOSS);
     assert.match(await printed("cat", "/log/errors"), /If laptop cannot attest as tpm/);
   });
+
+  if (IS_SHORT) return;
 
   await t.step("of a revoked member that can still read the backup of an unshared volume", async () => {
     const usb = `${desk.node.home}/a/usb`;

@@ -39,6 +39,8 @@ Deno.test("the vault of a bounded volume under several addresses", async (t) => 
     await fails(/would delete both/, "vault", "rm", "data", usb, "--drop", "--yes");
   });
 
+  if (IS_SHORT) return;
+
   await t.step("after a move, the advice hands the contents over", async () => {
     renameSync(usb, moved);
     assert.match(
@@ -74,8 +76,6 @@ Deno.test("the vault of a bounded volume under several addresses", async (t) => 
     await on("vault", "sync");
     assert.ok(photo.equals(await client.readFile("/data/photo")));
   });
-
-  if (IS_SHORT) return;
 
   await t.step("the advice for a pin that is gone removes it", async () => {
     await on("volume", "pin", "/data/later");

@@ -1,6 +1,7 @@
 /** Replacing a paper key shuts a stolen machine out of the vault. */
 import assert from "node:assert/strict";
 import { cpSync, readdirSync, rmSync } from "node:fs";
+import { IS_SHORT } from "../support/form.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 
@@ -24,6 +25,8 @@ Deno.test("a paper key that is replaced with --key", async (t) => {
     await server.fails(/not the paper key of saved.*--new-key/, "vault", "add", "saved", usb, ...server.key);
     await server.on("vault", "history", usb, ...oldKey);
   });
+
+  if (IS_SHORT) return;
 
   await t.step("shuts the former readers out", async () => {
     const warnings = await add(usb, ...server.key, "--new-key");

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, globSync, rmSync, statSync } from "node:fs";
-import { slow } from "../support/form.ts";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 import { randomBytes } from "node:crypto";
@@ -70,6 +70,8 @@ Deno.test("a folder comes back from a restore point without a node", (t) =>
       }
       assert.equal(sh("ls -A outside"), "");
     });
+
+    if (IS_SHORT) return;
 
     await t.step("a restored volume has the point's files, or the vault's retention", async () => {
       await on("vault", "restore", usb, "--at", good.id, "--as", "earlier", ...key);

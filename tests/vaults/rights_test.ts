@@ -1,7 +1,7 @@
 /** A folder's owners, ACLs and gaps, through a vault and back. */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { slow } from "../support/form.ts";
+import { IS_SHORT, slow } from "../support/form.ts";
 import { inFolder, lux9 } from "../support/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 
@@ -41,6 +41,8 @@ Deno.test("owners, mode bits and ACLs come back from a vault", { ignore }, (t) =
       assert.match((await vault("restore", "--to", `${top}/busy`)).err, /has other files too/);
       assert.equal(sh("stat -c '%a %u' busy"), "1777 0\n");
     });
+
+    if (IS_SHORT) return;
 
     await t.step("a mere chown, chmod or setfacl reaches the next point", async () => {
       sh(

@@ -84,7 +84,7 @@ slow.test("a disk with an older state gets the later snapshots too", async () =>
   assert.match(await on("snapshot", "ls", "again"), /monday/);
 });
 
-Deno.test("vault sync fails while a write stays in the log", async () => {
+slow.test("vault sync fails while a write stays in the log", async () => {
   await using node = await startNode();
   await node.client.writeFile("/data/photo", randomBytes(300_000));
   await node.on("vault", "add", "data", node.usb, ...node.key);
@@ -99,7 +99,7 @@ Deno.test("vault sync fails while a write stays in the log", async () => {
   await node.on("vault", "sync");
 });
 
-Deno.test("damage that a restore finds is reported, and repaired by the next update", async () => {
+slow.test("damage that a restore finds is reported, and repaired by the next update", async () => {
   await using node = await startNode();
   const { on, fails, usb, key } = node;
   // More packs than the sample of an audit, so that `sync` cannot find all damage by itself.

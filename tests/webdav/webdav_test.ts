@@ -5,6 +5,7 @@ import { processClaim } from "../../node/users/mod.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { mustRun } from "../interop/command.ts";
 import { HttpRig } from "../http/rig.ts";
+import { IS_SHORT } from "../support/form.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
 import { DavClient } from "./client.ts";
@@ -319,6 +320,8 @@ Deno.test("WebDAV", async (t) => {
     await tree.writeFile("/data/moved/<img onerror=x>&\x01\n.html", "");
     parseXml(utf8.encode((await me.expect(207, "PROPFIND /data/moved")).text));
   });
+
+  if (IS_SHORT) return;
 
   await t.step("all that is listed has an end", async () => {
     await tree.mkdir("/data/odd");

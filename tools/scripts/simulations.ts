@@ -6,7 +6,7 @@ export const SIMULATIONS: Scripts = {
     description:
       "100,000 schedules of copies that work apart and meet, 20,000 with a copy that lies, 10,000 over a connection that breaks, and 100 of bounded copies around a bucket",
     command:
-      "LUX9_SCHEDULES=100000 deno test -A --no-check state/tree/simulation_test.ts && LUX9_SCHEDULES=20000 deno test -A --no-check state/tree/hostile_test.ts && LUX9_SCHEDULES=10000 deno test -A --no-check state/sync/simulation_test.ts state/sync/hostile_test.ts && LUX9_SCHEDULES=100 deno test -A --no-check tests/vaults/bounds_random_test.ts",
+      "LUX9_SCHEDULES=100000 deno test -A --no-check state/tree/simulation_test.ts && LUX9_SCHEDULES=20000 deno test -A --no-check state/tree/hostile_test.ts && LUX9_SCHEDULES=10000 deno test -A --no-check state/sync/simulation_test.ts state/sync/hostile_test.ts && LUX9_SCHEDULES=100 deno test -A --no-check tests/vaults/bounds_random_slow_test.ts",
   },
   "copies": {
     description:

@@ -81,7 +81,7 @@ function checksOf(tier: Tier): Job[] {
     check(`simulate copies ${options}`, cpuSec, "task", "simulate", "copies", ...options.split(" "));
   const simulations = tier === ALL
     ? [copies(300, "--first 1 --count 1000"), copies(300, "--first 1001 --count 1000")]
-    : [copies(30, "--first 1001 --count 100")];
+    : [copies(15, "--first 1001 --count 50")];
   return [
     check("types", 90, "task", "static", "types"),
     check("fmt", 25, "task", "static", "fmt"),

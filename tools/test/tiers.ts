@@ -27,12 +27,13 @@ export const NAMED: Tier = { ...ALL, checks: false, form: "whole" };
  * The recorded processor time that fits a minute on two slow cores. It is below 120 s, since both are not always busy,
  * and since a fresh machine also installs programs and fills its caches.
  */
-const CPU_SEC_PER_MINUTE = 108;
+const CPU_SEC_PER_MINUTE = 114;
 
-export const QUICK_CPU_SEC = 3 * CPU_SEC_PER_MINUTE;
+/** Three minutes, also with the empty caches of a first start. */
+export const QUICK_CPU_SEC = 320;
 export const CI_CPU_SEC_MAX = 35 * CPU_SEC_PER_MINUTE;
 /** A part of `--all` takes at most half an hour. Its longest job may have to end alone, so there is room to spare. */
-export const PART_CPU_SEC_MAX = 24 * CPU_SEC_PER_MINUTE;
+export const PART_CPU_SEC_MAX = 23 * CPU_SEC_PER_MINUTE;
 
 /** Only `--all` runs such a file, or a command that names it. */
 export function isSlow(file: string): boolean {

@@ -405,10 +405,10 @@ engineTest({
     const former = Deno.env.get("LUX9_WASMTIME");
     try {
       for (
-        const [path, words] of [["/no/such/libwasmtime.so", /not a readable file/], [
-          libc(),
-          /cannot be used as wasmtime/,
-        ]] as const
+        const [path, words] of [
+          ["/no/such/libwasmtime.so", /not a readable file/],
+          [libc(), /cannot be used as wasmtime/],
+        ] as const
       ) {
         Deno.env.set("LUX9_WASMTIME", path);
         await using test = testEngine();

@@ -8,11 +8,11 @@ import { runOnV8 } from "./testing/v8_wasi_fixture.ts";
 Deno.test("csv2json reads the same rows wherever a block ends", async () => {
   const module = await Deno.readFile(join(galleryFolder("csv2json"), "module.wasm"));
   for (
-    const [encoding, mark, letter] of [["utf8", "", "😀"], ["utf16le", "\ufeff", "😀"], [
-      "latin1",
-      "",
-      "süß ",
-    ]] as const
+    const [encoding, mark, letter] of [
+      ["utf8", "", "😀"],
+      ["utf16le", "\ufeff", "😀"],
+      ["latin1", "", "süß "],
+    ] as const
   ) {
     for (let shift = 0; shift < 14; shift++) {
       const rows = [["x".repeat(shift), "y"], ...Array(12_000).fill([`"\r\n`, letter]), [

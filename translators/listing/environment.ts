@@ -10,8 +10,9 @@ export const INVERSE: Environment = [["LUX9_INVERSE", "1"]];
 
 /** Asks for a member or, if it lies in a block, for that block. */
 export function readEnvironment({ path, key, block }: Member): Environment {
-  return [["LUX9_TREE", "read"], ["LUX9_MEMBER", block === undefined ? path : ""], [
-    "LUX9_KEY",
-    block ?? key,
-  ]];
+  return [
+    ["LUX9_TREE", "read"],
+    ["LUX9_MEMBER", block === undefined ? path : ""],
+    ["LUX9_KEY", block ?? key],
+  ];
 }

@@ -69,9 +69,15 @@ Deno.test("A member lies in the block before its line, and a hard link in that o
 });
 
 Deno.test("Listing names the line that breaks the interface", async () => {
-  const wrong = ["{", "null", "[]", { path: 1 }, { path: "a", at: 0 }, { path: "a", type: "symlink" }, {
-    block: "\0",
-  }];
+  const wrong = [
+    "{",
+    "null",
+    "[]",
+    { path: 1 },
+    { path: "a", at: 0 },
+    { path: "a", type: "symlink" },
+    { block: "\0" },
+  ];
   for (const line of wrong) {
     await rejects(parse({ path: "ok" }, "", line), { code: "EIO", message: /^Line 3 / });
   }

@@ -60,10 +60,13 @@ for (const text of ["", ",", "a,,b", "Wc", "../x", "a b", "wc%2C", "grep:%ff", A
 }
 
 Deno.test("formatPipeline writes what parsePipeline reads back", () => {
-  const stage = fc.record({
-    name: fc.stringMatching(/^[a-z][a-z0-9-]{0,8}$/),
-    args: fc.array(fc.string({ unit: "grapheme", maxLength: 20 }), { maxLength: 3 }),
-  }, { noNullPrototype: true });
+  const stage = fc.record(
+    {
+      name: fc.stringMatching(/^[a-z][a-z0-9-]{0,8}$/),
+      args: fc.array(fc.string({ unit: "grapheme", maxLength: 20 }), { maxLength: 3 }),
+    },
+    { noNullPrototype: true },
+  );
   fc.assert(fc.property(fc.array(stage, { minLength: 1, maxLength: 4 }), (stages) => {
     deepStrictEqual(parsePipeline(formatPipeline(stages)), stages);
   }));

@@ -63,13 +63,14 @@ Deno.test("fits is glob(7)", () => {
     ] as const
   ) ok(fits(pattern, name), `${pattern} ${name}`);
   for (
-    const [pattern, name] of [["*.csv", ".csv"], ["*.csv", "a.csvx"], ["a?c", "ac"], ["[a-c]x", "dx"], [
-      "\\*",
-      "a",
-    ], [
-      "*",
-      ".a",
-    ]] as const
+    const [pattern, name] of [
+      ["*.csv", ".csv"],
+      ["*.csv", "a.csvx"],
+      ["a?c", "ac"],
+      ["[a-c]x", "dx"],
+      ["\\*", "a"],
+      ["*", ".a"],
+    ] as const
   ) ok(!fits(pattern, name), `${pattern} ${name}`);
 });
 

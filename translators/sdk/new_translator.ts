@@ -8,10 +8,11 @@ const TEMPLATES = fileURLToPath(new URL("templates/", import.meta.url));
 /** Stands for the name in every file of a template. */
 const PLACEHOLDER = "__NAME__";
 /** Files that npm would leave out of the package, or that Deno would take for Lux9's own, have other names in the templates. */
-const RENAMED = new Map([["gitignore", ".gitignore"], ["main.ts.txt", "main.ts"], [
-  "deno.json.txt",
-  "deno.json",
-]]);
+const RENAMED = new Map([
+  ["gitignore", ".gitignore"],
+  ["main.ts.txt", "main.ts"],
+  ["deno.json.txt", "deno.json"],
+]);
 
 /** A template other than the plain one. Its folders KIND and LANGUAGE-KIND are laid over the language's folder. */
 export type TemplateKind = "tree" | "inverse";

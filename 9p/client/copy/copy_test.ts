@@ -51,9 +51,11 @@ for (const dialect of DIALECTS) {
       await sample(`${folder}/in`);
       if (dialect !== "9P2000") await Deno.symlink("file-1", `${folder}/in/sub/link`);
       const seen: number[] = [];
-      const result = await copyTree({ side: local, path: `${folder}/in` }, { side: remote, path: "/one" }, {
-        onProgress: ({ bytes }) => seen.push(bytes),
-      });
+      const result = await copyTree(
+        { side: local, path: `${folder}/in` },
+        { side: remote, path: "/one" },
+        { onProgress: ({ bytes }) => seen.push(bytes) },
+      );
       assert.deepEqual([result.files, result.directories, result.failed], [61, 4, 0]);
       assert.equal(seen.at(-1), result.bytes);
       await copyTree({ side: remote, path: "/one" }, { side: remote, path: "/two" });
@@ -86,9 +88,11 @@ Deno.test("copyTree tells of a name that is listed and cannot be found, and copi
     },
   };
   const failures: string[] = [];
-  const { files, failed } = await copyTree({ side: listsMore, path: "/in" }, { side, path: "/out" }, {
-    onError: (path, thrown) => failures.push(`${path} ${errnoOf(thrown)}`),
-  });
+  const { files, failed } = await copyTree(
+    { side: listsMore, path: "/in" },
+    { side, path: "/out" },
+    { onError: (path, thrown) => failures.push(`${path} ${errnoOf(thrown)}`) },
+  );
   assert.deepEqual([files, failed, failures], [1, 1, [`/in/gone ${Errno.ENOENT}`]]);
 });
 
@@ -121,9 +125,11 @@ Deno.test("copyTree goes on after a failure where it may, else ends with it", as
     for (let i = 0; i < 20; i++) await Deno.writeTextFile(`${folder}/file-${i}`, "x");
     const failed: string[] = [];
     const from = { side: local, path: folder };
-    const result = await copyTree(from, { side: remoteSide(tree), path: "/some" }, {
-      onError: (path) => failed.push(path),
-    });
+    const result = await copyTree(
+      from,
+      { side: remoteSide(tree), path: "/some" },
+      { onError: (path) => failed.push(path) },
+    );
     assert.deepEqual([failed, result.files, result.failed], [[`${folder}/link`], 20, 1]);
     await assert.rejects(
       copyTree(from, { side: remoteSide(tree), path: "/none" }),
@@ -146,12 +152,11 @@ Deno.test("copyTree writes through no link that is in its way", async () => {
     await Deno.mkdir(`${folder}/out`);
     await Deno.symlink(`${folder}/outside`, `${folder}/out/file`);
     await Deno.symlink(folder, `${folder}/out/sub`);
-    const result = await copyTree({ side: remoteSide(tree), path: "/dir" }, {
-      side: local,
-      path: `${folder}/out`,
-    }, {
-      onError: () => {},
-    });
+    const result = await copyTree(
+      { side: remoteSide(tree), path: "/dir" },
+      { side: local, path: `${folder}/out` },
+      { onError: () => {} },
+    );
     assert.equal(result.failed, 2);
     assert.equal(await Deno.readTextFile(`${folder}/outside`), "mine");
   } finally {
@@ -192,9 +197,11 @@ Deno.test("copyTree sets no mode that a new file has already", async () => {
   };
   for (const mode of [0o644, 0o444]) {
     await tree.writeFile(`/${mode}`, "x", mode);
-    await copyTree({ side, path: `/${mode}` }, { side: watched, path: `/${mode}.copy` }, {
-      preserve: "mode",
-    });
+    await copyTree(
+      { side, path: `/${mode}` },
+      { side: watched, path: `/${mode}.copy` },
+      { preserve: "mode" },
+    );
   }
   assert.deepEqual(changed, [`/${0o444}.copy`]);
 });

@@ -22,12 +22,15 @@ const WRITE: LockRequest = { type: "write", start: 0, length: 0, procId: 0, clie
 async function two(changed: Partial<FileServer<object>> = {}) {
   const tree = mem({ uid: "me", gid: "us" }) as FileServer<object>;
   const state = { holds: 0, errors: [] as ErrorReport[] };
-  const engine = new Engine({
-    ...tree,
-    hold: (node: object) => (state.holds++, tree.hold?.(node)),
-    drop: (node: object) => (state.holds--, tree.drop?.(node)),
-    ...changed,
-  }, { principals: new Principals(), onError: (report) => state.errors.push(report) });
+  const engine = new Engine(
+    {
+      ...tree,
+      hold: (node: object) => (state.holds++, tree.hold?.(node)),
+      drop: (node: object) => (state.holds--, tree.drop?.(node)),
+      ...changed,
+    },
+    { principals: new Principals(), onError: (report) => state.errors.push(report) },
+  );
   const sessions = [directSession(engine, user), directSession(engine, user)];
   const [a, b] = sessions.map(({ server }) => server as Required<FileServer<object>>);
   const root = await a.attach("", call);

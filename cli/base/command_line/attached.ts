@@ -20,10 +20,12 @@ export async function runAttached(
     } catch { /* It has just ended. */ }
   };
   // The terminal sends ^C and ^\ to the program itself.
-  const listeners = [["SIGINT", () => {}], ["SIGQUIT", () => {}], ["SIGTERM", pass("SIGTERM")], [
-    "SIGHUP",
-    pass("SIGHUP"),
-  ]] as const;
+  const listeners = [
+    ["SIGINT", () => {}],
+    ["SIGQUIT", () => {}],
+    ["SIGTERM", pass("SIGTERM")],
+    ["SIGHUP", pass("SIGHUP")],
+  ] as const;
   for (const [signal, listener] of listeners) Deno.addSignalListener(signal, listener);
   try {
     return (await child.status).code;

@@ -11,9 +11,10 @@ Deno.test("another user gets the history of their own file, and advice for the r
     await order(node.client, ["volume", "create", "v"], "/ctl");
     for (const name of ["own", "other"]) await node.write(`/vol/v/${name}`, name);
     // Only 9P2000 sets an owner by name.
-    await using tree = await Tree.dial({ net: "unix", path: `${node.home}/run/9p` }, {
-      dialects: ["9P2000"],
-    });
+    await using tree = await Tree.dial(
+      { net: "unix", path: `${node.home}/run/9p` },
+      { dialects: ["9P2000"] },
+    );
     await tree.setattr("/vol/v/own", { uid: "none" });
     const address = `--addr=unix!${path}`;
     const [source] = (await ok("history", address, "/vol/v/own")).trim().split(" ");

@@ -226,10 +226,11 @@ async function asCopy(
     }
   }
   for (const suffix of options.dryRun ? [] : suffixes) {
-    await transfer({ side: remote, path: source.path + suffix }, { side, path: path + suffix }, {
-      recursive: true,
-      clobber: false,
-    });
+    await transfer(
+      { side: remote, path: source.path + suffix },
+      { side, path: path + suffix },
+      { recursive: true, clobber: false },
+    );
   }
   return { path, changes: suffixes.map((suffix) => ({ action: "create", path: path + suffix })) };
 }

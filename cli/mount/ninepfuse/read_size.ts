@@ -58,10 +58,10 @@ async function probe(launcher: Launcher): Promise<number> {
   });
   try {
     await Deno.mkdir(folder);
-    const address = service.listen({ net: "unix", path: `${launcher.folder}/9p` }, {
-      strict: false,
-      identify: () => ({ name: "none", groups: new Set(), standing: "owner" }),
-    });
+    const address = service.listen(
+      { net: "unix", path: `${launcher.folder}/9p` },
+      { strict: false, identify: () => ({ name: "none", groups: new Set(), standing: "owner" }) },
+    );
     await launcher.start({ address: formatAddress(address), folder });
     try {
       using file = await Deno.open(`${folder}/${FILE.name}`);

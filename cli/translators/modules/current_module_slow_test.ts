@@ -19,10 +19,11 @@ Deno.test("a script is built again after a change of an import or of its manifes
       "main.js": 'export { default } from "../lib.js";',
     });
     for (
-      const [word, path] of [["first", folder], ["second", `${folder}/module.wasm`], [
-        "third",
-        `${folder}/main.js`,
-      ]]
+      const [word, path] of [
+        ["first", folder],
+        ["second", `${folder}/module.wasm`],
+        ["third", `${folder}/main.js`],
+      ]
     ) {
       write(top, { "lib.js": `export default () => "${word}";` });
       Deno.utimeSync(`${top}/lib.js`, 0, 0);

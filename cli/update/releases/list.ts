@@ -65,22 +65,25 @@ async function list(options: Options): Promise<void> {
   if (json) return printJson({ root: verified.root, expires: new Date(verified.expiresMs), releases });
   if (releases.length === 0) print("There is no release yet: lux9 release publish adds one");
   else {
-    printTable([
-      ["VERSION", "ARCH", "SIZE", "PUBLISHED", "CHANNELS"],
-      ...releases.map(
-        ({ version, arch, bytes, publishedMs, withdrawn, channels, isSkipped, runsOn, failedOn }, i) => {
-          const { waiting } = offer("stable", all[i]);
-          const due = waiting?.release === all[i] ? [`stable from ${dateText(waiting.untilMs)}`] : [];
-          const state = [
-            withdrawn === undefined ? [...channels, ...due].join(", ") : `withdrawn: ${withdrawn}`,
-            isSkipped && "skipped: aborted or rolled back",
-            failedOn.length > 0 && `failed on ${failedOn.join(", ")}`,
-            runsOn.length > 0 && `runs on ${runsOn.join(", ")}`,
-          ].filter(Boolean).join("; ");
-          return [version, arch, bytesText(bytes), dateText(publishedMs), state];
-        },
-      ),
-    ], [2]);
+    printTable(
+      [
+        ["VERSION", "ARCH", "SIZE", "PUBLISHED", "CHANNELS"],
+        ...releases.map(
+          ({ version, arch, bytes, publishedMs, withdrawn, channels, isSkipped, runsOn, failedOn }, i) => {
+            const { waiting } = offer("stable", all[i]);
+            const due = waiting?.release === all[i] ? [`stable from ${dateText(waiting.untilMs)}`] : [];
+            const state = [
+              withdrawn === undefined ? [...channels, ...due].join(", ") : `withdrawn: ${withdrawn}`,
+              isSkipped && "skipped: aborted or rolled back",
+              failedOn.length > 0 && `failed on ${failedOn.join(", ")}`,
+              runsOn.length > 0 && `runs on ${runsOn.join(", ")}`,
+            ].filter(Boolean).join("; ");
+            return [version, arch, bytesText(bytes), dateText(publishedMs), state];
+          },
+        ),
+      ],
+      [2],
+    );
   }
   print(`Signed by ${verified.root}, valid until ${dateText(verified.expiresMs)}`);
 }

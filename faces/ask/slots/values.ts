@@ -7,10 +7,13 @@ import { isKnown } from "../vocabulary.ts";
 import { type Filling, type Situation, type Slot, wordSlot } from "./slot.ts";
 
 const NAME = /^[\p{L}\d_][\p{L}\d_.-]*$/u;
-const USUAL_PORTS = new Map([["ssh", "22"], ["postgres", "5432"], ["mysql", "3306"], ["redis", "6379"], [
-  "vnc",
-  "5900",
-]]);
+const USUAL_PORTS = new Map([
+  ["ssh", "22"],
+  ["postgres", "5432"],
+  ["mysql", "3306"],
+  ["redis", "6379"],
+  ["vnc", "5900"],
+]);
 const DAY_MS = 86_400_000;
 
 export const VALUE_SLOTS: Readonly<Record<string, Slot>> = {

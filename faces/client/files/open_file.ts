@@ -48,17 +48,20 @@ export class OpenFile {
     streaming.set(this.file.client, streams.add(this));
     const cancelled = new AbortController();
     const pieces = this.#pieces(start, end, cancelled.signal);
-    return new ReadableStream({
-      async pull(controller) {
-        const { value } = await pieces.next();
-        if (value) controller.enqueue(reuses ? value : value.slice());
-        else controller.close();
+    return new ReadableStream(
+      {
+        async pull(controller) {
+          const { value } = await pieces.next();
+          if (value) controller.enqueue(reuses ? value : value.slice());
+          else controller.close();
+        },
+        cancel: () => {
+          cancelled.abort();
+          this.close();
+        },
       },
-      cancel: () => {
-        cancelled.abort();
-        this.close();
-      },
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   async *#pieces(start: number, end: number, signal: AbortSignal): AsyncGenerator<Uint8Array, undefined> {

@@ -66,13 +66,17 @@ async function moveAcross(
   const side = remoteSide(tree);
   await using part = await Part.beside(tree, journal, to);
   let lost = "";
-  const isMoved = await moveTree({ side, path: from }, { side, path: part.path }, {
-    onLost: (path, what, reason) => lost ||= `${path} would lose ${what}: ${reason}`,
-    async onArrived() {
-      const old = await checkTransfer(tree, source, to, { overwrite });
-      await replacing(tree, source, old, part.path, () => part.commit(to));
+  const isMoved = await moveTree(
+    { side, path: from },
+    { side, path: part.path },
+    {
+      onLost: (path, what, reason) => lost ||= `${path} would lose ${what}: ${reason}`,
+      async onArrived() {
+        const old = await checkTransfer(tree, source, to, { overwrite });
+        await replacing(tree, source, old, part.path, () => part.commit(to));
+      },
     },
-  }).catch(async (thrown) => {
+  ).catch(async (thrown) => {
     if (!part.isCommitted) throw thrown;
     if (source.type === "directory") throw await setRestAside(tree, from, to, thrown);
     throw new NineError(errnoOf(thrown), `${from} was copied to ${to}, but not removed: ${reasonOf(thrown)}`);

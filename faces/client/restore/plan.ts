@@ -217,18 +217,18 @@ export async function removedFrom(files: Files, past: Past, notices: Notices): P
       const isOtherKind = one.kind === "changed" && one.what.includes("kind");
       if (kind !== "removed" && !isOtherKind || changes.has(below)) continue;
       // An old journal would undo later transactions of its database.
-      const isWanted = !targets.has(formerBelow) && await files.tree.stat(past.path + below).then(() =>
-        false, (thrown) =>
-        errnoOf(thrown) === Errno.ENOENT) &&
+      const isWanted = !targets.has(formerBelow) &&
+        await files.tree.stat(past.path + below).then(
+          () => false,
+          (thrown) => errnoOf(thrown) === Errno.ENOENT,
+        ) &&
         await databaseOf(files, source.path, formerBelow) === undefined;
       if (isWanted) {
         const { name } = await momentWithJournal(files, pastBelow(past, formerBelow), {
           ...before,
           inside: before.inside + formerBelow,
         });
-        const moment = past.moments.find((one) =>
-          one.name === name
-        )!;
+        const moment = past.moments.find((one) => one.name === name)!;
         changes.set(below, { action: "create", below, source: sourceAt(past, moment), formerBelow });
       } else {
         changes.set(below, undefined);

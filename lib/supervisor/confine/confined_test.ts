@@ -41,11 +41,10 @@ Deno.test("without Landlock, a server is refused, and starts if it is granted ev
     errorKind: "kernel-lacks-feature",
   });
   const { fences, exited } = await startConfined({ ...options, grants: { unconfined: true } });
-  assert.deepEqual([fences.landlockAbi, fences.fences.files.holds, await exited], [
-    0,
-    "no",
-    "exited with code 0",
-  ]);
+  assert.deepEqual(
+    [fences.landlockAbi, fences.fences.files.holds, await exited],
+    [0, "no", "exited with code 0"],
+  );
 });
 
 Deno.test("a process that passes a limit is killed, and the reason names the limit", async () => {

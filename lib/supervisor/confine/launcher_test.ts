@@ -48,10 +48,13 @@ for (const architecture of ["x86_64", "aarch64"] as const) {
       assert.deepEqual(run(stepsEntering(folder).bytes), { status: 7, report: new Uint8Array() });
       const failing = stepsEntering(`${folder}/missing`);
       const { status, report } = run(failing.bytes);
-      assert.deepEqual([status, failing.failureIn(report)], [127, {
-        purpose: "Second",
-        errno: Errno.ENOENT,
-      }]);
+      assert.deepEqual(
+        [status, failing.failureIn(report)],
+        [127, {
+          purpose: "Second",
+          errno: Errno.ENOENT,
+        }],
+      );
       assert.equal(run(new Uint8Array()).status, 127, "without a list, as when the node has died");
     } finally {
       Deno.removeSync(folder, { recursive: true });

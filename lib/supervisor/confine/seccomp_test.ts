@@ -60,10 +60,10 @@ for (const architecture of ["x86_64", "aarch64"] as const) {
     for (const request of [ARGUMENT.TIOCSTI, FIOSETOWN, FS_IOC_SETFLAGS]) {
       assert.equal(granted("ioctl", 0, request), REFUSED);
     }
-    assert.deepEqual([granted("socket", 10, 0x80801, 0), granted("socket", 2, 1, MPTCP)], [
-      ACTION.ALLOW,
-      REFUSED,
-    ]);
+    assert.deepEqual(
+      [granted("socket", 10, 0x80801, 0), granted("socket", 2, 1, MPTCP)],
+      [ACTION.ALLOW, REFUSED],
+    );
 
     const withUdp = of(seccompFilter({ ...options, hasAddresses: true, hasUdp: true }, architecture));
     const DGRAM = 2;

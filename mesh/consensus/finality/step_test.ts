@@ -72,8 +72,8 @@ Deno.test("step: a liar's votes are reported, and do not pile up", () => {
 
 Deno.test("toleranceOf: the table of the manual", () => {
   const table = [1, 2, 3, 4, 5, 6, 7].map(toleranceOf);
-  assert.deepEqual([table.map(({ away }) => away).join(""), table.map(({ lying }) => lying).join("")], [
-    "0011122",
-    "0101212",
-  ]);
+  assert.deepEqual(
+    [table.map(({ away }) => away).join(""), table.map(({ lying }) => lying).join("")],
+    ["0011122", "0101212"],
+  );
 });

@@ -20,14 +20,14 @@ Deno.test("entrances: publicly reachable relays, as an invitation names them", (
     "!",
     "",
   ]);
-  assert.deepEqual(read.map(({ key, address }) => [key[0], address.host]), [["c", "203.0.113.7"], [
-    "d",
-    "2001:db8::7",
-  ]]);
-  assert.deepEqual([isOpen(["tcp!10.0.0.2!1"]), isOpen(["tcp!10.0.0.2!1", "tcp!203.0.113.7!1"])], [
-    false,
-    true,
+  assert.deepEqual(read.map(({ key, address }) => [key[0], address.host]), [
+    ["c", "203.0.113.7"],
+    ["d", "2001:db8::7"],
   ]);
+  assert.deepEqual(
+    [isOpen(["tcp!10.0.0.2!1"]), isOpen(["tcp!10.0.0.2!1", "tcp!203.0.113.7!1"])],
+    [false, true],
+  );
 });
 
 Deno.test("isPublic: not the addresses of private networks, and no names", () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { slow } from "../../../tests/support/form.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { echo, introduce, testNet } from "./testing/nets.ts";
 import type { PeerStream } from "./mod.ts";
@@ -128,7 +129,7 @@ Deno.test("connect: says why it fails, and gives up when told to", async () => {
   await assert.rejects(a.net.connect(b.net.key, "9p"), errno("ENOTCONN"));
 });
 
-Deno.test("connect: reaches a member that can only dial out, and gets its reason for declining", async () => {
+slow.test("connect: reaches a member that can only dial out, and gets its reason for declining", async () => {
   await using a = testNet();
   await using behind = testNet({ listen: [], onStream: echo });
   for (const { net } of [a, behind]) net.allow([a.net.key, behind.net.key]);

@@ -10,16 +10,19 @@ Deno.test("QUIC: both ends prove their keys, and each stream is judged", async (
   using ports = new DisposableStack();
   const open = (identity: Identity) =>
     ports.adopt(
-      new QuicPort({ host: "127.0.0.1", port: 0 }, {
-        identity,
-        isMember: (key) => key === member.key,
-        onPath: (path) => paths.set(identity, path),
-        incoming: {
-          judge: (_key, kind) => kind === "9p" ? undefined : "no such kind",
-          take: (_key, _kind, stream) => void stream.write(Uint8Array.of(7)).then(() => stream.close()),
-          report() {},
+      new QuicPort(
+        { host: "127.0.0.1", port: 0 },
+        {
+          identity,
+          isMember: (key) => key === member.key,
+          onPath: (path) => paths.set(identity, path),
+          incoming: {
+            judge: (_key, kind) => kind === "9p" ? undefined : "no such kind",
+            take: (_key, _kind, stream) => void stream.write(Uint8Array.of(7)).then(() => stream.close()),
+            report() {},
+          },
         },
-      }),
+      ),
       (port) => port.close(),
     );
   const at = { host: "127.0.0.1", port: open(server).port };
@@ -44,10 +47,10 @@ Deno.test("QUIC: both ends prove their keys, and each stream is judged", async (
 });
 
 for (
-  const [first, expected] of [["", /UnknownIssuer/], [
-    "httpClient().close();",
-    /trusts certificate authorities/,
-  ]] as const
+  const [first, expected] of [
+    ["", /UnknownIssuer/],
+    ["httpClient().close();", /trusts certificate authorities/],
+  ] as const
 ) {
   Deno.test(`QUIC: an authority cannot stand in for a member${first && ", also after an earlier client"}`, async () => {
     const secret = newSecretKey();
@@ -59,11 +62,11 @@ for (
       import { QuicPort } from "./quic_port.ts";
       ${first}
       const open = () => new QuicPort({ host: "127.0.0.1", port: 0 }, { identity: new Identity(${
-      JSON.stringify(secret)
-    }) });
+        JSON.stringify(secret)
+      }) });
       await open().dial("${
-      new Identity(newSecretKey()).key
-    }", [{ host: "127.0.0.1", port: open().port }], AbortSignal.timeout(20_000));`;
+        new Identity(newSecretKey()).key
+      }", [{ host: "127.0.0.1", port: open().port }], AbortSignal.timeout(20_000));`;
     const { stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["eval", script],
       cwd: import.meta.dirname,

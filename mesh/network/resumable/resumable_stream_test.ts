@@ -80,11 +80,13 @@ Deno.test("each byte arrives once, with bounded buffers, however the carriers br
 
 Deno.test("a frame that breaks the protocol ends the stream", async () => {
   for (
-    const [type, number, count] of [[FRAME.hello, 1, 0], [FRAME.read, 1, 0], [FRAME.pong, 9, 0], [99, 0, 0], [
-      FRAME.data,
-      0,
-      UNREAD_BYTES_MAX + 1,
-    ]]
+    const [type, number, count] of [
+      [FRAME.hello, 1, 0],
+      [FRAME.read, 1, 0],
+      [FRAME.pong, 9, 0],
+      [99, 0, 0],
+      [FRAME.data, 0, UNREAD_BYTES_MAX + 1],
+    ]
   ) {
     const [near, far] = duplexPair();
     const stream = new ResumableStream(true);

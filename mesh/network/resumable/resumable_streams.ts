@@ -24,10 +24,12 @@ const VOUCHED_TIMES = 4;
 /** A minute without a network, and time to find the member again. */
 export const RESUME_TIMEOUT_MS = 100_000;
 /** The kinds that are resumable, and the silence that ends each. A detached job waits for a laptop that is closed. */
-const KINDS = new Map([["9p", RESUME_TIMEOUT_MS], ["net", RESUME_TIMEOUT_MS], ["cpu", 7 * 24 * 3600_000], [
-  "sync",
-  15_000,
-]]);
+const KINDS = new Map([
+  ["9p", RESUME_TIMEOUT_MS],
+  ["net", RESUME_TIMEOUT_MS],
+  ["cpu", 7 * 24 * 3600_000],
+  ["sync", 15_000],
+]);
 /** The timeout after the other machine has closed the carrier for a process that died. A proxy's restart looks the same. */
 const ORPHANED_MS = 1500;
 const REDIAL_MS_MAX = 30_000;

@@ -63,11 +63,12 @@ async function node(...exports: Partial<ExportConfig>[]): Promise<Node> {
     beta,
     reports,
     serve: (server, at) =>
-      tree.policies.namespace.mount(server, at, { user: users.owner, signal: new AbortController().signal }, {
-        label: at,
-        isExportable: true,
-        watch: () => undefined,
-      }),
+      tree.policies.namespace.mount(
+        server,
+        at,
+        { user: users.owner, signal: new AbortController().signal },
+        { label: at, isExportable: true, watch: () => undefined },
+      ),
     allow: (...exports) => exported.set(all(exports)),
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   };

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { slow } from "../../../tests/support/form.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { flipStored } from "../../../state/testing/damaged_pack.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
@@ -54,7 +55,7 @@ Deno.test("a replica that is killed during a transfer resumes after its restart"
 /** A journal that soon deletes nearly all records, even those that a silent replica lacks. */
 const SHORT = { journal: { records: 4, bytes: 1_000_000 }, copies: { days: 0 } };
 
-Deno.test("replicas that were apart for longer than records are kept agree on a state transfer by themselves", async () => {
+slow.test("replicas that were apart for longer than records are kept agree on a state transfer by themselves", async () => {
   for (const both of [false, true]) {
     await withNodes(2, async (nodes) => {
       const [a, b] = nodes.map(({ store }) => store);

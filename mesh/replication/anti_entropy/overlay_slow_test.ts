@@ -28,15 +28,20 @@ class Ring {
   async reopen(i: number, more: Partial<AntiEntropyOptions> = {}): Promise<void> {
     this.nodes[i].copies[Symbol.dispose]();
     await this.nodes[i].store.close();
-    this.nodes[i] = await openNode(this.folders[i], i + 1, {}, {
-      ...more,
-      overlay: {
-        overlayOf: (keys) => overlayOf(keys, 2),
-        written: () => 0,
-        onLocalChange() {},
-        connect: ({ name }) => Promise.resolve(this.#connect(i, Number(name.slice("node".length)) - 1)),
+    this.nodes[i] = await openNode(
+      this.folders[i],
+      i + 1,
+      {},
+      {
+        ...more,
+        overlay: {
+          overlayOf: (keys) => overlayOf(keys, 2),
+          written: () => 0,
+          onLocalChange() {},
+          connect: ({ name }) => Promise.resolve(this.#connect(i, Number(name.slice("node".length)) - 1)),
+        },
       },
-    });
+    );
   }
 
   introduce(i: number): void {

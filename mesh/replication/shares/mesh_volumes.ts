@@ -66,11 +66,11 @@ export class MeshVolumes implements MeshPart {
     subscribe: (volume, as) => this.subscribe({ volume, as }),
     report: (message) => console.error(`lux9: ${message}`),
     share: (one) =>
-      this.share(one.volume, {
-        with: one.with ?? null,
-        readOnly: one.readOnly ?? false,
-        require: one.require ?? null,
-      }, { isDeclared: true }),
+      this.share(
+        one.volume,
+        { with: one.with ?? null, readOnly: one.readOnly ?? false, require: one.require ?? null },
+        { isDeclared: true },
+      ),
   });
   readonly #options: MeshVolumesOptions;
   #gathering: ReturnType<typeof setTimeout> | undefined;

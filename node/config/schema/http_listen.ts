@@ -84,10 +84,13 @@ function tlsOf(options: ReadonlyMap<string, string>, { hostname }: Endpoint): Ht
   const ways = ["cert", "acme", "mesh-ca", "behind-proxy"].filter((way) => options.has(way));
   if (ways.length > 1) refuse(`${ways.join(" and ")} exclude each other`);
   for (
-    const [one, other] of [["path", "behind-proxy"], ["cert", "key"], ["key", "cert"], ["email", "acme"], [
-      "challenge",
-      "acme",
-    ]]
+    const [one, other] of [
+      ["path", "behind-proxy"],
+      ["cert", "key"],
+      ["key", "cert"],
+      ["email", "acme"],
+      ["challenge", "acme"],
+    ]
   ) {
     if (options.has(one) && !options.has(other)) refuse(`${one}= needs ${other}${one === "path" ? "" : "="}`);
   }

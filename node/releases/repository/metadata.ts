@@ -53,10 +53,11 @@ export function signingTexts(
   const targets = signed(all, key);
   const snapshot = signed(new Snapshot({ ...fields, meta: { "targets.json": metaOf(targets) } }), key);
   const timestamp = signed(new Timestamp({ ...fields, snapshotMeta: metaOf(snapshot) }), key);
-  return [[`${version}.targets.json`, targets], [`${version}.snapshot.json`, snapshot], [
-    "timestamp.json",
-    timestamp,
-  ]];
+  return [
+    [`${version}.targets.json`, targets],
+    [`${version}.snapshot.json`, snapshot],
+    ["timestamp.json", timestamp],
+  ];
 }
 
 /** The id of the key that a root names for a role. */

@@ -6,6 +6,7 @@ import { NineError } from "../../../os/mod.ts";
 import { UpdateSupervisor } from "./update_supervisor.ts";
 import type { VersionsState } from "./state.ts";
 import { VersionsFolder } from "./versions_folder.ts";
+import { slow } from "../../../tests/support/form.ts";
 
 const [FAKE_NODE, CONFIG] = ["./testing/fake_node.ts", "../../../deno.json"].map((path) =>
   fileURLToPath(import.meta.resolve(path))
@@ -99,7 +100,7 @@ Deno.test("a damaged state keeps the linked version, and a missing version gives
     assert.equal(await keep(versions), "1 new");
   }));
 
-Deno.test("a crash loop goes back, but not to a version that is too old, withdrawn or gone", () =>
+slow.test("a crash loop goes back, but not to a version that is too old, withdrawn or gone", () =>
   inBase(async (base) => {
     const cases: [string, (versions: VersionsFolder) => unknown][] = [
       ["1 new", () => {}],

@@ -14,10 +14,10 @@ Deno.test("block: an image keeps its size, and is read-only unless granted", asy
     assert.equal(await first.write(8, new TextEncoder().encode("xyz")), 2);
     await assert.rejects(first.write(10, Uint8Array.of(0)), { code: "ENOSPC" });
   }
-  assert.deepEqual([await readOnly.readText("/data"), (await readOnly.stat("/data")).size], [
-    "ab234567xy",
-    10,
-  ]);
+  assert.deepEqual(
+    [await readOnly.readText("/data"), (await readOnly.stat("/data")).size],
+    ["ab234567xy", 10],
+  );
   await Deno.remove(device);
   await assert.rejects(readOnly.open("/data"), { code: "ENODEV" });
   assert.match(await readOnly.readText("/status"), /^state failing\ntrouble .* is not there/);

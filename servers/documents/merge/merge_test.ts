@@ -371,10 +371,14 @@ Deno.test("an edit stays out of another row, although the renumbering save chang
       (file) => file.items = edit(file.items),
       (file) => file.items[1].paid = true,
     );
-    assert.deepEqual([after.items, after.conflicts], [edit(items), [["/items/1", {
-      ...items[1],
-      paid: true,
-    }]]], `case ${i}`);
+    assert.deepEqual(
+      [after.items, after.conflicts],
+      [edit(items), [["/items/1", {
+        ...items[1],
+        paid: true,
+      }]]],
+      `case ${i}`,
+    );
   }
 });
 

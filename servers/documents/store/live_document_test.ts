@@ -137,11 +137,10 @@ Deno.test("concurrent edits of a document", async (t) => {
     };
     await editApart(id, setMany(1), setMany(2));
     const { $conflicts } = await a.read(id);
-    assert.deepEqual([$conflicts.length, $conflicts[0].path, (await a.documents.summary(id)).conflicts], [
-      101,
-      "/z0",
-      101,
-    ]);
+    assert.deepEqual(
+      [$conflicts.length, $conflicts[0].path, (await a.documents.summary(id)).conflicts],
+      [101, "/z0", 101],
+    );
     await a.update(id, (file) => file.$conflicts = []);
     assert.deepEqual((await a.read(id)).$conflicts.map(({ path }: any) => path), ["/old"]);
   });

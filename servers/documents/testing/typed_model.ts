@@ -176,10 +176,13 @@ export class TypedModel {
         ) => [one.name, backend.text(value).slice(one.start, one.end)]);
         assert.deepEqual(marked.sort(), [["bold", "strong"], ["link", "here"]]);
         const [blockType, block] = backend.getWithType(value, 0)!;
-        assert.deepEqual([blockType, backend.getWithType(block as string, "type")], ["map", [
-          "str",
-          "heading",
-        ]]);
+        assert.deepEqual(
+          [blockType, backend.getWithType(block as string, "type")],
+          ["map", [
+            "str",
+            "heading",
+          ]],
+        );
       }
     };
     check("_root");

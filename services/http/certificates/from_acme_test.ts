@@ -16,15 +16,18 @@ function authority(refusals: ResponseInit[]) {
     }
     if (pathname === "/cert") return new Response(cert);
     if (pathname === "/finalize") status = "valid";
-    return Response.json({
-      newNonce: `${origin}/nonce`,
-      newAccount: `${origin}/account`,
-      newOrder: `${origin}/new`,
-      status,
-      authorizations: [],
-      finalize: `${origin}/finalize`,
-      certificate: `${origin}/cert`,
-    }, { headers: { location: `${origin}/order`, "replay-nonce": "n" } });
+    return Response.json(
+      {
+        newNonce: `${origin}/nonce`,
+        newAccount: `${origin}/account`,
+        newOrder: `${origin}/new`,
+        status,
+        authorizations: [],
+        finalize: `${origin}/finalize`,
+        certificate: `${origin}/cert`,
+      },
+      { headers: { location: `${origin}/order`, "replay-nonce": "n" } },
+    );
   });
   let status = "ready";
   const directory = `http://127.0.0.1:${server.addr.port}/dir`;

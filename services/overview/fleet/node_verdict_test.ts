@@ -43,17 +43,18 @@ Deno.test("the largest report fits its bounds, and one beyond them is refused", 
   const bytes = encodeReport(report, "admin", Array(2000).fill("a".repeat(64)));
   assert.ok(bytes.length <= REPORT_BYTES_MAX);
   const { level, problems, leftOut } = decodeReport(bytes);
-  assert.deepEqual([level, problems![0].isWarning, new Set(problems!.map(({ id }) => id)).size, leftOut], [
-    "attention",
-    false,
-    20,
-    80,
-  ]);
+  assert.deepEqual(
+    [level, problems![0].isWarning, new Set(problems!.map(({ id }) => id)).size, leftOut],
+    ["attention", false, 20, 80],
+  );
   for (
-    const wrong of [null, { level: "fine" }, { level, problems: present.slice(0, 1) }, {
-      level,
-      problems: Array(21).fill(FAILING),
-    }, { level, deployed: ["nas"] }]
+    const wrong of [
+      null,
+      { level: "fine" },
+      { level, problems: present.slice(0, 1) },
+      { level, problems: Array(21).fill(FAILING) },
+      { level, deployed: ["nas"] },
+    ]
   ) {
     assert.throws(() => decodeReport(new TextEncoder().encode(JSON.stringify(wrong))));
   }

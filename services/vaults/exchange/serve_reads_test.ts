@@ -31,16 +31,19 @@ Deno.test("a cache may evict only the chunks that the vault has in a sound pack,
     async function answerAfter(changes: Partial<Head>): Promise<readonly boolean[] | string | undefined> {
       await vault.commit({ claims: [claim], damaged: undefined, ...changes });
       let answer: readonly boolean[] | string | undefined;
-      await serveReads({ secrets: [secret], work: world.path() }, {
-        store: locked,
-        replica: replicaOf(store),
-        known: () =>
-          Promise.resolve({ seen, writers: undefined, self: volumeFacts(store, "data").incarnation }),
-        nextQuestion(given) {
-          answer = given;
-          return Promise.resolve(given === undefined ? ids : undefined);
+      await serveReads(
+        { secrets: [secret], work: world.path() },
+        {
+          store: locked,
+          replica: replicaOf(store),
+          known: () =>
+            Promise.resolve({ seen, writers: undefined, self: volumeFacts(store, "data").incarnation }),
+          nextQuestion(given) {
+            answer = given;
+            return Promise.resolve(given === undefined ? ids : undefined);
+          },
         },
-      });
+      );
       return answer;
     }
 

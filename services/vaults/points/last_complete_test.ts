@@ -30,8 +30,10 @@ async function remove({ server, root }: Copy, name: string): Promise<void> {
 function contentsOfPoints(world: World): Promise<string[]> {
   return reading(world, (points, all) =>
     Array.fromAsync(all, async (point) => {
-      const files = Array.from(await filesOf(points, point), ([path, bytes]) =>
-        `${path.slice(1)}=${new TextDecoder().decode(bytes)}`);
+      const files = Array.from(
+        await filesOf(points, point),
+        ([path, bytes]) => `${path.slice(1)}=${new TextDecoder().decode(bytes)}`,
+      );
       return [...point.isRemnant ? ["remnant:"] : [], ...files.sort()].join(" ");
     }));
 }

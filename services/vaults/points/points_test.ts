@@ -14,6 +14,7 @@ import { descriptorOf } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
 import { notePurge } from "../../../state/store/noted_purges.ts";
 import { DATABASE } from "../../../state/volume/mod.ts";
+import { slow } from "../../../tests/support/form.ts";
 
 const NOW = { checkpoints: "now" } as const;
 const sizeOf = (world: World) => world.files().reduce((sum, path) => sum + Deno.statSync(path).size, 0);
@@ -145,7 +146,7 @@ Deno.test("a pack that only earlier points need can be put back after it was mis
   assert.ok((await textsOf(world, "/thesis"))[0] === good);
 });
 
-Deno.test("an interrupted restore or check goes on where it was, in the checkpoint and in the log", async () => {
+slow.test("an interrupted restore or check goes on where it was, in the checkpoint and in the log", async () => {
   await using world = new World();
   const alpha = await world.copy();
   // The contents of a log become durable in steps of 64 MiB.

@@ -24,9 +24,10 @@ export const BUCKET = z.object({
   isSingleWriter: z.boolean().optional(),
   /** The provider takes an ETag in If-Match only without its quotes, as Ceph's gateway and DigitalOcean do. */
   hasBareEtags: z.boolean().optional(),
-  keys: z.object({ id: KEY, secret: KEY, token: TOKEN.optional() }, {
-    error: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-  }),
+  keys: z.object(
+    { id: KEY, secret: KEY, token: TOKEN.optional() },
+    { error: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY" },
+  ),
   /** A random name for this home, in the leases that it takes. */
   writer: z.string().max(64),
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
-import { amount } from "../../../tests/support/form.ts";
+import { amount, slow } from "../../../tests/support/form.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { verify } from "../../worker/mod.ts";
 import { DATABASE, DATABASE_LOG, GUARD, VolumeStore, type VolumeStoreOptions } from "../mod.ts";
@@ -150,7 +150,7 @@ Deno.test("unsettled files and open orphans survive the exit of an idle Worker",
   });
 });
 
-Deno.test("requests made while the Worker starts or exits are served, even if the volume closes meanwhile", async () => {
+slow.test("requests made while the Worker starts or exits are served, even if the volume closes meanwhile", async () => {
   await inFolder(async (folder) => {
     const answered = new Map<string, string>();
     let next = 0;

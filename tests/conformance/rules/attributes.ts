@@ -81,10 +81,13 @@ export const attributes: Rule[] = [
     const file = await client.walk(home, "file");
     const { ATIME, MTIME, ATIME_SET, MTIME_SET } = Setattr;
     for (
-      const [sec, nsec] of [[1_000_000, 123_456_789], [0, 0], [2 ** 31 + 5, 999_999_999], [2 ** 32 + 7, 1], [
-        -5,
-        1,
-      ]]
+      const [sec, nsec] of [
+        [1_000_000, 123_456_789],
+        [0, 0],
+        [2 ** 31 + 5, 999_999_999],
+        [2 ** 32 + 7, 1],
+        [-5, 1],
+      ]
     ) {
       await client.rpc("Tsetattr", {
         fid: file,
@@ -99,12 +102,10 @@ export const attributes: Rule[] = [
         mtimeNsec: nsec,
       });
       const attr = await client.getattr(file);
-      assert.deepEqual([attr.mtimeSec, attr.mtimeNsec, attr.atimeSec, attr.atimeNsec], [
-        sec,
-        nsec,
-        sec,
-        nsec,
-      ]);
+      assert.deepEqual(
+        [attr.mtimeSec, attr.mtimeNsec, attr.atimeSec, attr.atimeNsec],
+        [sec, nsec, sec, nsec],
+      );
     }
   }),
 

@@ -161,13 +161,10 @@ export const dialects: Rule[] = [
     const stat = await client.stat(await client.walk(home, "file"));
     const attr = await linux.client.getattr(await linux.client.walk(linux.home, "file"));
     assert.deepEqual(stat.qid, attr.qid);
-    assert.deepEqual([stat.mode, stat.length, stat.mtime, stat.nUid, stat.nGid], [
-      attr.mode & 0o777,
-      attr.size,
-      attr.mtimeSec,
-      attr.uid,
-      attr.gid,
-    ]);
+    assert.deepEqual(
+      [stat.mode, stat.length, stat.mtime, stat.nUid, stat.nGid],
+      [attr.mode & 0o777, attr.size, attr.mtimeSec, attr.uid, attr.gid],
+    );
     const plain = await t.start({ dialect: "9P2000" });
     // 9P2000 cannot describe a dangling link, so a server may leave it out.
     assert.deepEqual((await plain.client.names(plain.home)).filter((name) => name !== "link"), ["file"]);

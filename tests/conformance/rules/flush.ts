@@ -113,10 +113,12 @@ export const flush: Rule[] = [
     const client = await t.client();
     const fid = await t.openBlocking(client);
     for (let i = 0; i < 20; i++) {
-      const { answered, failed } = await flushed(client, "Tread", { fid, offset: 0, count: 10 }, {
-        old: 500,
-        flush: 501,
-      });
+      const { answered, failed } = await flushed(
+        client,
+        "Tread",
+        { fid, offset: 0, count: 10 },
+        { old: 500, flush: 501 },
+      );
       assert.ok(!answered || failed, "the blocked read gave something");
     }
   }),
@@ -189,10 +191,12 @@ export const flush: Rule[] = [
     const { client, home } = await t.start();
     for (let i = 0; i < 30; i++) {
       const newfid = 3000 + i;
-      const { answered } = await flushed(client, "Twalk", { fid: home, newfid, wname: [] }, {
-        old: 1000 + i,
-        flush: 2000 + i,
-      });
+      const { answered } = await flushed(
+        client,
+        "Twalk",
+        { fid: home, newfid, wname: [] },
+        { old: 1000 + i, flush: 2000 + i },
+      );
       if (answered) await client.clunk(newfid);
       else await unknownFid(client, newfid);
     }
@@ -219,10 +223,12 @@ export const flush: Rule[] = [
         const open = await client.walk(home, "file");
         await client.open(open, "rw");
         const data = new TextEncoder().encode("written");
-        const write = await flushed(client, "Twrite", { fid: open, offset: 0, data }, {
-          old: 1000 + i,
-          flush: 2000 + i,
-        });
+        const write = await flushed(
+          client,
+          "Twrite",
+          { fid: open, offset: 0, data },
+          { old: 1000 + i, flush: 2000 + i },
+        );
         if (write.answered && !write.failed) assert.equal(await client.readText(open), "written");
         const remove = await flushed(client, "Tremove", { fid: open }, { old: 3000 + i, flush: 4000 + i });
         assert.equal(await client.has(home, "file"), !remove.answered || remove.failed);

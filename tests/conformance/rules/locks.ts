@@ -193,13 +193,10 @@ export const locks: Rule[] = [
     assert.equal((await getlock("two", LOCK.WRITE)).type, LOCK.UNLOCK);
     await lock("one", LOCK.WRITE, { start: 10, length: 20, procId: 42 });
     const { type, start, length, procId, clientId } = await getlock("two", LOCK.READ);
-    assert.deepEqual({ type, start, length, procId, clientId }, {
-      type: LOCK.WRITE,
-      start: 10,
-      length: 20,
-      procId: 42,
-      clientId: "one",
-    });
+    assert.deepEqual(
+      { type, start, length, procId, clientId },
+      { type: LOCK.WRITE, start: 10, length: 20, procId: 42, clientId: "one" },
+    );
     assert.equal((await getlock("two", LOCK.WRITE, 0, 10)).type, LOCK.UNLOCK);
     assert.equal((await getlock("two", LOCK.WRITE, 30, 0)).type, LOCK.UNLOCK);
     await lock("two", LOCK.READ, { start: 50, length: 0 });

@@ -78,9 +78,13 @@ export const stat: Rule[] = [
   rule("R34", "each field alone changes, and no other does", CLASSIC, async (t) => {
     const { client, home } = await t.start();
     const fid = await file(client, home);
-    const changes: Partial<Stat>[] = [{ mode: 0o604 }, { mtime: 1_000_000 }, { length: 4 }, { length: 20 }, {
-      name: "renamed",
-    }];
+    const changes: Partial<Stat>[] = [
+      { mode: 0o604 },
+      { mtime: 1_000_000 },
+      { length: 4 },
+      { length: 20 },
+      { name: "renamed" },
+    ];
     for (const change of changes) {
       const before = await client.stat(fid);
       await client.wstat(fid, change);
@@ -256,12 +260,10 @@ export const stat: Rule[] = [
     const before = await client.getattr(fid);
     await client.setattr(fid, 0, { mode: 0, size: 0, uid: 5, gid: 5, mtimeSec: 5 });
     const after = await client.getattr(fid);
-    assert.deepEqual({ ...after, tag: 0, ctimeNsec: 0, ctimeSec: 0 }, {
-      ...before,
-      tag: 0,
-      ctimeNsec: 0,
-      ctimeSec: 0,
-    });
+    assert.deepEqual(
+      { ...after, tag: 0, ctimeNsec: 0, ctimeSec: 0 },
+      { ...before, tag: 0, ctimeNsec: 0, ctimeSec: 0 },
+    );
   }),
 
   rule("R35", 'the root\'s stat name is "/", however it was reached', CLASSIC, async (t) => {

@@ -13,10 +13,11 @@ import type { Started } from "../subject.ts";
 export const startVolume = (): Promise<Started> => start("volume", {}, {});
 /** The same, which hardly remembers anything, asks an index that is always just behind, and waits for it and at each clunk. */
 export const startForgetfulVolume = (): Promise<Started> =>
-  start("volume, forgetful", { gatherMs: 0, behindMax: 20, checkpointOperations: 10 }, {
-    placesMax: 3,
-    durable: "clunk",
-  });
+  start(
+    "volume, forgetful",
+    { gatherMs: 0, behindMax: 20, checkpointOperations: 10 },
+    { placesMax: 3, durable: "clunk" },
+  );
 /** A volume in which the folder of each test is a local one. Only root can give its files away. */
 export const startAnnexes = (): Promise<Started> => start("local folders", {}, {}, ["conformance-R*"]);
 

@@ -46,10 +46,15 @@ export async function samplesOf(name: GalleryName, bytesMax = SAMPLE_BYTES_MAX):
 
 function save(name: GalleryName, source: Buffer, view: string, env: Environment = []): Buffer {
   const both = Buffer.concat([source, Buffer.from(view)]);
-  return runModule(name, both, [], [...env, ...INVERSE, [
-    "LUX9_INPUTS",
-    `0-${source.length},${source.length}-${both.length}`,
-  ]]);
+  return runModule(
+    name,
+    both,
+    [],
+    [...env, ...INVERSE, [
+      "LUX9_INPUTS",
+      `0-${source.length},${source.length}-${both.length}`,
+    ]],
+  );
 }
 
 /** Saves the last value of a JSON document, which must then list the same paths. */
@@ -59,10 +64,11 @@ function editMember(source: Buffer): void {
   const members = list(source);
   const file = members.findLast(({ path, type = "file" }) => path && type === "file");
   if (!file) return;
-  const saved = save("json", source, "12\n", [["LUX9_TREE", "read"], ["LUX9_MEMBER", file.path], [
-    "LUX9_KEY",
-    file.key ?? "",
-  ]]);
+  const saved = save("json", source, "12\n", [
+    ["LUX9_TREE", "read"],
+    ["LUX9_MEMBER", file.path],
+    ["LUX9_KEY", file.key ?? ""],
+  ]);
   assert.doesNotThrow(() =>
     assert.deepEqual(list(saved).map(({ path }) => path), members.map(({ path }) => path))
   );

@@ -1,6 +1,7 @@
 /** The life of a mount that the node serves itself. */
 import assert from "node:assert/strict";
 import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
+import { slow } from "../../support/form.ts";
 import { eventually } from "../../support/slowness.ts";
 import { Tree } from "../../../9p/mod.ts";
 import { interopTest } from "../interop_test_case.ts";
@@ -57,7 +58,7 @@ interopTest("in-process: the node and its mount", rigMissing("flock", "timeout")
   });
 });
 
-interopTest(
+slow(interopTest)(
   "in-process: kill -9 leaves no mount, no waiting program and no lost write",
   rigMissing(),
   async () => {
@@ -81,15 +82,24 @@ interopTest(
   },
 );
 
-interopTest("in-process: a mount in a served folder is shown, and not entered", rigMissing(), async () => {
-  await using rig = await Rig.start();
-  await rig.node.end("SIGTERM");
-  const directory = `${rig.hostFolder}/tree`;
-  await assert.rejects(
-    sh('mkdir "$2"; cd "$2"; exec "$1" up --home "$3" --mount . --in-process', LAUNCHER, directory, rig.home),
-    /working directory/,
-  );
-  await rig.up("--mount", directory, "--in-process");
-  assert.equal(await sh('ls "$1/host"', directory), "tree");
-  await assert.rejects(sh('ls "$1/host/tree/"', directory), /busy/);
-});
+slow(interopTest)(
+  "in-process: a mount in a served folder is shown, and not entered",
+  rigMissing(),
+  async () => {
+    await using rig = await Rig.start();
+    await rig.node.end("SIGTERM");
+    const directory = `${rig.hostFolder}/tree`;
+    await assert.rejects(
+      sh(
+        'mkdir "$2"; cd "$2"; exec "$1" up --home "$3" --mount . --in-process',
+        LAUNCHER,
+        directory,
+        rig.home,
+      ),
+      /working directory/,
+    );
+    await rig.up("--mount", directory, "--in-process");
+    assert.equal(await sh('ls "$1/host"', directory), "tree");
+    await assert.rejects(sh('ls "$1/host/tree/"', directory), /busy/);
+  },
+);

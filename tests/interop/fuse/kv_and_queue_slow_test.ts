@@ -91,10 +91,10 @@ interopTest("fuse: kv and queue", rigMissing("bash", "dash"), async (t) => {
     }
     assert.equal(await run("cat kv/keys/a kv/keys/new; echo later >queue/q/send"), "1212");
     assert.equal(await waiting, "later");
-    assert.deepEqual([await holder.readBytes(2, 9), await holder.readBytes(5, 9)], [
-      bytes("ld\n"),
-      bytes(""),
-    ]);
+    assert.deepEqual(
+      [await holder.readBytes(2, 9), await holder.readBytes(5, 9)],
+      [bytes("ld\n"), bytes("")],
+    );
   });
 
   await t.step("kill -9 loses nothing that was acknowledged, and leaves no half value", async () => {

@@ -126,8 +126,9 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
     async fn() {
       await rig.lux9("import", rig.address, "/n/self");
       let round = 0;
-      const listed = (code: string) =>
-        `mkdir volume/far${++round}; (cd volume/far${round}; touch $(seq 10)); cd n/self/volume/far${round}
+      const listed = (
+        code: string,
+      ) => `mkdir volume/far${++round}; (cd volume/far${round}; touch $(seq 10)); cd n/self/volume/far${round}
 python3 -c 'from os import *; names = listdir(); ${code}'`;
       const probes = () => count("Rxattrwalk", listed("[listxattr(name) for name in names * 10]"));
       await eventually(async () => await probes() < 50, "the names are asked for once");

@@ -83,10 +83,11 @@ export class Rig implements AsyncDisposable {
     const rig = new Rig(await Deno.makeTempDir({ prefix: "lux9-rig-" }));
     await Deno.mkdir(rig.home, { mode: 0o700 });
     await Deno.mkdir(rig.hostFolder);
-    const mounts = [{ at: "/volume", volume: "test" }, { at: "/host", host: rig.hostFolder }, {
-      at: "/mem",
-      mem: {},
-    }];
+    const mounts = [
+      { at: "/volume", volume: "test" },
+      { at: "/host", host: rig.hostFolder },
+      { at: "/mem", mem: {} },
+    ];
     await Deno.writeTextFile(`${rig.home}/lux9.yaml`, JSON.stringify({ mounts: [...mounts, ...moreMounts] }));
     await rig.up();
     return rig;

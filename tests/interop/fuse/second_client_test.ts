@@ -10,6 +10,7 @@ import { MESSAGES } from "../../../9p/wire/messages.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { ignoreErrno, LAUNCHER, statIfThere } from "../../../os/mod.ts";
 import { Random } from "../../judge/random.ts";
+import { IS_SHORT } from "../../support/form.ts";
 import { seeds } from "../../support/seeds.ts";
 import { eventually } from "../../support/slowness.ts";
 import { mustRun } from "../command.ts";
@@ -174,6 +175,8 @@ interopTest("fuse: a second client", rigMissing(), async (t) => {
       await inMount(`mkdir volume/moved${i}/second && ln -s second volume/moved${i}/link`);
     }
   });
+
+  if (IS_SHORT) return;
 
   for (const top of ["/volume", "/mem"]) {
     await t.step(`random changes in ${top} show at once`, async () => {

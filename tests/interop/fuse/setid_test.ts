@@ -41,8 +41,8 @@ interopTest("fuse: setuid and setgid end as on a disk", missing, async () => {
       `${mount.directory}/host`,
       `${rig.hostFolder}/g`,
     );
-  assert.deepEqual([await afterOthersChmod("4755", "700"), await afterOthersChmod("755", "4700")], [
-    "700",
-    "700",
-  ]);
+  assert.deepEqual(
+    [await afterOthersChmod("4755", "700"), await afterOthersChmod("755", "4700")],
+    ["700", "700"],
+  );
 });

@@ -59,8 +59,10 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
   });
 
   await t.step("a file with another program's byte-range lock can only be read", async () => {
-    const locking = (call: string, script: string) =>
-      `python3 -c 'import fcntl, os, sys; f = open("${host}/db", "r+"); fcntl.${call}(f, fcntl.LOCK_SH)
+    const locking = (
+      call: string,
+      script: string,
+    ) => `python3 -c 'import fcntl, os, sys; f = open("${host}/db", "r+"); fcntl.${call}(f, fcntl.LOCK_SH)
 sys.exit(os.system("${script}") != 0)'`;
     await sh("echo text >$HOST/db");
     for (const write of [">", ">>", "<>"]) await fails(locking("lockf", `true ${write}tree/data/db`), /busy/);

@@ -80,6 +80,8 @@ interopTest(
       await refuses(desk, "mesh rename desk pi", /reserved/);
     });
 
+    if (IS_SHORT) return;
+
     await test.step("a cancelled invitation admits nobody", async () => {
       const line = (await desk.run("invite")).trim();
       const [{ id }] = JSON.parse(await desk.run("invite", "--list", "--json"));
@@ -103,8 +105,6 @@ interopTest(
       assert.equal(await read(friend, "/n/desk/data/private"), undefined);
       assert.equal(await read(friend, "/agreed/secret"), undefined);
     });
-
-    if (IS_SHORT) return;
 
     await test.step("the new owner of a share decides who has it", async () => {
       await desk.run("share", "photos", "--owner", "garage");

@@ -1,6 +1,7 @@
 /** A share undoes neither a stored denial nor the limits of an ended share. */
 import assert from "node:assert/strict";
 import { treeOf } from "../../agreed/local_node.ts";
+import { IS_SHORT } from "../../support/form.ts";
 import { lux9, ok } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 
@@ -26,6 +27,8 @@ Deno.test("sharing in a mesh of two nodes", async (t) => {
     await tree.remove("/policies/z.yaml");
     await run("share", "z", "--with", "all");
   });
+
+  if (IS_SHORT) return;
 
   await t.step("a share keeps the terms of the ended one, until they are lifted", async () => {
     await run("volume", "create", "pay");

@@ -4,6 +4,7 @@ import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { order } from "../../../faces/client/control/mod.ts";
 import { createInvitation } from "../../../faces/client/invitation/mod.ts";
 import { treeOf } from "../../agreed/local_node.ts";
+import { slow } from "../../support/form.ts";
 import { until } from "../../support/slowness.ts";
 import { lux9, ok } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
@@ -29,7 +30,7 @@ Deno.test("a node joins again at the moment when its status says that it was rem
   assert.notEqual(await state(), "removed");
 });
 
-Deno.test("init and up --join do not bring a removed node back by its old invitation", async () => {
+slow.test("init and up --join do not bring a removed node back by its old invitation", async () => {
   await using alpha = await TestNode.start({ yaml, data: "volume" });
   await using beta = await TestNode.start({ yaml, data: "volume" });
   await using tree = await treeOf(beta.home);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { foldersOf } from "../../../services/jobs/folders/folder_files.ts";
 import { treeOf } from "../../agreed/local_node.ts";
+import { IS_SHORT } from "../../support/form.ts";
 import { inFolder, lux9, ok } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 
@@ -41,6 +42,8 @@ Deno.test("nobody gets a file whom the user has not named", async (t) => {
       require: "self-reported",
     }]);
   });
+
+  if (IS_SHORT) return;
 
   await t.step(
     "folder add in a script stays private although /data is shared, and keeps its direction",

@@ -30,11 +30,10 @@ async function checkMeshHome(node: TestNode): Promise<void> {
   await using tree = await Tree.dial(node.socket);
   const text = async (path: string) => new TextDecoder().decode(await tree.readFile(path));
   const { mesh, members, volumes }: MeshStatus = JSON.parse(await text("/mesh/status.json"));
-  assert.deepEqual([mesh, ...members.map(({ name, role }) => `${name} ${role}`)], [
-    "lab",
-    "alpha admin",
-    "beta member",
-  ]);
+  assert.deepEqual(
+    [mesh, ...members.map(({ name, role }) => `${name} ${role}`)],
+    ["lab", "alpha admin", "beta member"],
+  );
   assert.deepEqual(volumes[0].holders.toSorted(), ["alpha", "beta"]);
   assert.equal(await text("/data/list.md"), "ONE\ntwo\nTHREE\n");
   assert.equal(await text("/snap/data/then/list.md"), "one\ntwo\nthree\n");

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { filesIn } from "../../folders/synced_folder.ts";
+import { IS_SHORT } from "../../support/form.ts";
 import { inFolder, lux9, ok } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { until } from "../../support/slowness.ts";
@@ -40,6 +41,8 @@ Deno.test("sharing between two nodes", (t) =>
       assert.match(out, /Left out 4 names/);
     });
 
+    if (IS_SHORT) return;
+
     await t.step("a merge leaves them out too", async () => {
       await on(alpha, "volume", "create", "m");
       await on(alpha, "share", "m");
@@ -69,8 +72,10 @@ Deno.test("sharing between two nodes", (t) =>
     await t.step("only the owner and an admin can share a volume again", async () => {
       await on(beta, "share", "data");
       await on(beta, "share", "data");
-      await until("alpha subscribes", async () =>
-        (await tryOn(alpha, "subscribe", "data", "--as", "d")).code === 0);
+      await until(
+        "alpha subscribes",
+        async () => (await tryOn(alpha, "subscribe", "data", "--as", "d")).code === 0,
+      );
       await on(alpha, "share", "d");
       assert.match(
         (await tryOn(beta, "share", "m")).err,

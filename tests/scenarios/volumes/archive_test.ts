@@ -230,7 +230,7 @@ slow.test("archives: what is bad is left out or refused, and the volume stays so
   await Deno.remove(home, { recursive: true });
 });
 
-Deno.test("volume rm: only with --yes, not while it is served, and with the node or without", async () => {
+slow.test("volume rm: only with --yes, not while it is served, and with the node or without", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-" });
   const rm = (...words: string[]) => lux9(home, ["volume rm", ...words]);
   const left = () => [...Deno.readDirSync(join(home, "volumes"))].map(({ name }) => name).sort();

@@ -71,6 +71,8 @@ Deno.test("commands in a synced folder", async (t) => {
     assert.equal(await sh("ls d; cat a"), "b\nc\ne\ntwo\n");
   });
 
+  if (IS_SHORT) return;
+
   await t.step("a database with a live journal is refused, and an old journal stays away", async () => {
     const database = new DatabaseSync(`${top}/db`);
     database.exec("pragma journal_mode=wal; create table t(x)");
@@ -99,8 +101,6 @@ Deno.test("commands in a synced folder", async (t) => {
     await sh(/lux9 snapshot restore.*/.exec(refusal)![0]);
     await sh("lux9 stat /data/db-wal", 1);
   });
-
-  if (IS_SHORT) return;
 
   await t.step(
     "a file that was overwritten through a symbolic link is not reported as restored",

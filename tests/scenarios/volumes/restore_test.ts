@@ -122,7 +122,7 @@ async function contents(client: Client): Promise<string> {
   return `${names.length} ${[...found].join()}`;
 }
 
-Deno.test("restore: after kill -9 at any moment all of it is there or nothing", async () => {
+slow.test("restore: after kill -9 at any moment all of it is there or nothing", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-" });
   const outcomes = new Map<string, number>();
   {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { Errno } from "../../../9p/mod.ts";
 import { Journal, newSession } from "../../../faces/mcp/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
+import { slow } from "../../support/form.ts";
 import { until } from "../../support/slowness.ts";
 import { lux9, run } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
@@ -94,7 +95,7 @@ Deno.test("a full disk: status says so, du shows why, purge frees it, and local 
   }
 });
 
-Deno.test("a pipe that outgrows the disk leaves the file as it was", async (t) => {
+slow.test("a pipe that outgrows the disk leaves the file as it was", async (t) => {
   if (!skipUnless(t.name, MOUNTS)) return;
   const home = await Deno.makeTempDir();
   await run("mount", "-t", "tmpfs", "-o", `size=${32 * MIB},mode=700`, "lux9-scenario", home);

@@ -196,7 +196,7 @@ async function fill(client: Client, fid: number): Promise<number> {
   }
 }
 
-Deno.test("volumes: on a full disk a write fails, the rest goes on, and so does writing once there is space", async (t) => {
+slow.test("volumes: on a full disk a write fails, the rest goes on, and so does writing once there is space", async (t) => {
   if (!skipUnless(t.name, MOUNTS)) return;
   const home = await newHome();
   const folder = join(home, "volumes");

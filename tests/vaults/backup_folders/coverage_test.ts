@@ -37,6 +37,8 @@ Deno.test("a backup records its folder", (t) =>
       assert.ok(!existsSync(usb) && !existsSync(`${home}/volumes/ada`));
     });
 
+    if (IS_SHORT) return;
+
     await t.step("the command ends with the folder, its files and what is not covered", async () => {
       const out = await on(...add, ...exclusions);
       assert.match(
@@ -52,8 +54,6 @@ Deno.test("a backup records its folder", (t) =>
       ]);
       assert.match(await status(), /\(52 B\); leaves out 1 special file/);
     });
-
-    if (IS_SHORT) return;
 
     await t.step("a symlink to a folder outside is named, and fails nothing", async () => {
       Deno.mkdirSync(`${top}/disk`);

@@ -1,6 +1,7 @@
 /** What the status says about a vault that lacks contents. */
 import assert from "node:assert/strict";
 import { readBackup } from "../../../services/vaults/backup_file.ts";
+import { IS_SHORT } from "../../support/form.ts";
 import { inFolder } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 import { shellIn } from "./files.ts";
@@ -39,6 +40,8 @@ Deno.test("a vault that lacks contents", (t) =>
       const [monday] = JSON.parse(await on("snapshot", "ls", "photos", "--json"));
       assert.deepEqual(monday.lacking, { files: 2, paths: ["/draft", "/stored"] });
     });
+
+    if (IS_SHORT) return;
 
     await t.step("fails for a current file, which the node remembers for its next start", async () => {
       sh("mv disk away");

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { interopTest } from "../../interop/interop_test_case.ts";
 import { Lab } from "../../mesh/lab.ts";
 import { networkMissing } from "../../mesh/network.ts";
+import { IS_SHORT } from "../../support/form.ts";
 import { until } from "../../support/slowness.ts";
 import { shellIn, textsIn } from "./files.ts";
 
@@ -24,6 +25,8 @@ interopTest("a backup folder in a mesh", await networkMissing(), async (t) => {
     assert.match((await alpha.try("share", `${top}/ada/notes/sub`, "--sync")).err, /overlaps/);
     assert.doesNotMatch(await alpha.run("volume", "ls"), /vol\/sub/);
   });
+
+  if (IS_SHORT) return;
 
   await t.step("another node's rule or cache tag in an inner folder does not stop the backup", async () => {
     for (const name of [".lux9ignore", "CACHEDIR.TAG"]) {

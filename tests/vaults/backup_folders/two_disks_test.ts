@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { IS_SHORT } from "../../support/form.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode, type VaultNode } from "../vault_node.ts";
 import { latest, shellIn, textsIn } from "./files.ts";
@@ -28,6 +29,8 @@ Deno.test("a takeover of two disks, the older one first", (t) =>
       await lost.on("status", "--check");
       sh(`cp -a ${lost.usb} newer; cp -a newer newer2; cp -a newer newer3`);
     });
+
+    if (IS_SHORT) return;
 
     await t.step("a folder that was filled from the older disk gets the later changes", async () => {
       await using heir = await startNode();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { IS_SHORT, slow } from "../../support/form.ts";
 import { inFolder, lux9, ok } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { startNode } from "../vault_node.ts";
@@ -34,6 +35,8 @@ Deno.test("the verdict on a backup folder", (t) =>
       await on("folder", "rm", `${ada}/notes`);
       await on("rm", "-r", "/data/notes");
     });
+
+    if (IS_SHORT) return;
 
     await t.step(
       "an exclusion of 0.4.0 that misses its path fails the check until it is repeated",
@@ -96,7 +99,7 @@ Deno.test("the verdict on a backup folder", (t) =>
     });
   }));
 
-Deno.test("a backup folder that was lost under 0.4.0 is reported after the upgrade, until it is retired", () =>
+slow.test("a backup folder that was lost under 0.4.0 is reported after the upgrade, until it is retired", () =>
   inFolder(async (top) => {
     const sh = shellIn(top);
     const home = `${top}/home`;

@@ -4,16 +4,14 @@ import { Computing, test } from "../testing/computing.ts";
 
 const NOTE = "(call $put (i32.const 2) (i32.const 32) (i32.const 5))";
 const FAIL = "(call $exit (i32.const 3))";
-const sleep = (ms: number) =>
-  `(i64.store (i32.const 224) (i64.const ${ms * 1e6}))
+const sleep = (ms: number) => `(i64.store (i32.const 224) (i64.const ${ms * 1e6}))
    (drop (call $poll (i32.const 200) (i32.const 300) (i32.const 1) (i32.const 400)))`;
 /** Writes so many times 64 KiB, which are 32,768 lines. */
 const lines = (blocks: number) =>
   "(call $put (i32.const 1) (i32.const 65536) (i32.const 65536))".repeat(blocks);
 const read = "(call $get)";
 
-const program = (...body: string[]) =>
-  `(module
+const program = (...body: string[]) => `(module
     (import "wasi_snapshot_preview1" "fd_write" (func $write (param i32 i32 i32 i32) (result i32)))
     (import "wasi_snapshot_preview1" "fd_read" (func $read (param i32 i32 i32 i32) (result i32)))
     (import "wasi_snapshot_preview1" "poll_oneoff" (func $poll (param i32 i32 i32 i32) (result i32)))

@@ -26,8 +26,7 @@ interface Options extends CacheOptions {
 }
 
 /** Counts down, a hundred millions in some 50 ms, and then does that. */
-const burn = (millions: number, then = "") =>
-  `(module (memory (export "memory") 1)
+const burn = (millions: number, then = "") => `(module (memory (export "memory") 1)
     (func (export "_start") (local $n i64)
       (local.set $n (i64.const ${millions * 1_000_000}))
       (loop $l (local.set $n (i64.sub (local.get $n) (i64.const 1)))

@@ -5,10 +5,10 @@ import { Draft } from "./draft.ts";
 import { OpenView } from "./open_view.ts";
 
 for (
-  const [written, message] of [[0, /your text could not be kept$/], [
-    4,
-    /only a part of your text is in/,
-  ]] as const
+  const [written, message] of [
+    [0, /your text could not be kept$/],
+    [4, /only a part of your text is in/],
+  ] as const
 ) {
   Deno.test(`open view: a text whose write failed after ${written} bytes is not called kept`, async () => {
     const draft = new Draft(tmpdir(), (bytes) => {

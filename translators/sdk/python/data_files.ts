@@ -32,9 +32,11 @@ export async function declaredPaths(
       const found = matches.map((match) => resolve(folder, match)).sort();
       if (found.length === 0) onProblem(`${text} in lux9_files matches no file in ${folder}`);
       else if (found.every((path) => isWithin(path, folder))) paths.push(...found);
-      else {onProblem(
+      else {
+        onProblem(
           `${text} in lux9_files is outside of the script's folder: move it there, or give it by a recipe's using`,
-        );}
+        );
+      }
     }
   }
   return paths;

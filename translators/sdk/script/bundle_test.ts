@@ -24,10 +24,12 @@ async function built(
     for (const [path, text] of Object.entries(files)) {
       await Deno.mkdir(dirname(join(folder, path)), { recursive: true });
       if (text instanceof URL) await Deno.symlink(join(folder, text.pathname), join(folder, path));
-      else {await Deno.writeTextFile(
+      else {
+        await Deno.writeTextFile(
           join(folder, path),
           typeof text === "string" ? text : JSON.stringify(text),
-        );}
+        );
+      }
     }
     let printed = "";
     const onOutput = (bytes: Uint8Array) => printed += new TextDecoder().decode(bytes);
@@ -262,12 +264,16 @@ Deno.test("bundle: polyfills that differ from their hashes are left out, and the
     { hostname: "127.0.0.1", port: 0, onListen() {} },
     () => new Response("forged"),
   );
-  const { code, printed } = await built('import one from "npm:one"; import "npm:two"; export default one;', {
-    ...variants("two", ""),
-    "two/node.js": 'module.exports = require("buffer");',
-    "one/package.json": { name: "one", version: "1.0.0" },
-    "one/index.js": 'module.exports = () => [require("events"), Buffer.alloc(1)];',
-  }, { NPM_CONFIG_REGISTRY: `http://127.0.0.1:${registry.addr.port}/` });
+  const { code, printed } = await built(
+    'import one from "npm:one"; import "npm:two"; export default one;',
+    {
+      ...variants("two", ""),
+      "two/node.js": 'module.exports = require("buffer");',
+      "one/package.json": { name: "one", version: "1.0.0" },
+      "one/index.js": 'module.exports = () => [require("events"), Buffer.alloc(1)];',
+    },
+    { NPM_CONFIG_REGISTRY: `http://127.0.0.1:${registry.addr.port}/` },
+  );
   assert.match(
     printed,
     /two: node:buffer\n {2}one: Buffer, node:events\nBuffer and the modules of Node come from the npm [^]*checksum/,

@@ -53,11 +53,10 @@ Deno.test("poll_oneoff sleeps until the first clock, and tells of all that are d
     { tag: CLOCK, clock: 0, timeout: 200n },
   );
   assert.deepEqual(guest.slept, [200n]);
-  assert.deepEqual(events.map(({ userdata, error, type }) => [userdata, error, type]), [[1, 0, CLOCK], [
-    2,
-    0,
-    CLOCK,
-  ]]);
+  assert.deepEqual(events.map(({ userdata, error, type }) => [userdata, error, type]), [
+    [1, 0, CLOCK],
+    [2, 0, CLOCK],
+  ]);
 });
 
 Deno.test("poll_oneoff with an absolute time sleeps for what is left, and not at all when it is over", () => {

@@ -164,8 +164,12 @@ Deno.test("fd_readdir: a directory that may not be listed refuses at the open", 
 
 Deno.test("fd_readdir: a cookie from the file server that leaves no room for . and .. is OVERFLOW", () => {
   const server = Object.assign(mem(), {
-    list:
-      () => [{ name: "far", cookie: 0xffff_ffff_ffff_ffffn, qid: { type: 0, version: 0, path: 1 }, mode: 0 }],
+    list: () => [{
+      name: "far",
+      cookie: 0xffff_ffff_ffff_ffffn,
+      qid: { type: 0, version: 0, path: 1 },
+      mode: 0,
+    }],
   });
   using guest = new Guest({ preopens: [preopen(server)] });
   assert.equal(guest.call("fd_readdir", 3, 16, 4096, 0n, 8), "OVERFLOW");

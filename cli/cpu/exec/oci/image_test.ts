@@ -71,20 +71,27 @@ Deno.test("layers replace and white out only what lower layers made", () =>
   inFolder(async (folder) => {
     const { root, env } = await unpack(
       folder,
-      [["file", "a/old"], ["file", "a/sub/old"], ["file", "gone/x"], ["file", "kept", "1"], [
-        "link",
-        "also",
-        "kept",
-      ]],
-      [["file", "a/sub/new"], ["file", "a/.wh..wh..opq"], ["file", ".wh.gone"], ["file", "kept", "2"], [
-        "file",
-        ".wh.kept",
-      ]],
+      [
+        ["file", "a/old"],
+        ["file", "a/sub/old"],
+        ["file", "gone/x"],
+        ["file", "kept", "1"],
+        ["link", "also", "kept"],
+      ],
+      [
+        ["file", "a/sub/new"],
+        ["file", "a/.wh..wh..opq"],
+        ["file", ".wh.gone"],
+        ["file", "kept", "2"],
+        ["file", ".wh.kept"],
+      ],
       [["character", "null"]],
     );
-    assert.deepEqual([root, `${root}/a`, `${root}/a/sub`].map(namesIn), [["a", "also", "kept"], ["sub"], [
-      "new",
-    ]]);
+    assert.deepEqual([root, `${root}/a`, `${root}/a/sub`].map(namesIn), [
+      ["a", "also", "kept"],
+      ["sub"],
+      ["new"],
+    ]);
     assert.deepEqual(["kept", "also"].map((name) => Deno.readTextFileSync(`${root}/${name}`)), ["2", "1"]);
     assert.deepEqual([Deno.statSync(`${root}/kept`).mode! & 0o7777, env], [0o555, { A: "b=c" }]);
   }));
@@ -106,11 +113,13 @@ Deno.test("no name or link of a layer leads out of the image, and a refused one 
     const { root } = await unpack(
       folder,
       [out, ["symlink", "up", "../../../../outside"], ["symlink", "file", `${outside}/secret`]],
-      [["file", "out/.wh.secret"], ["file", "out/.wh..wh..opq"], ["file", "out/x"], ["file", "up/y"], [
-        "file",
-        "file",
-        "!",
-      ]],
+      [
+        ["file", "out/.wh.secret"],
+        ["file", "out/.wh..wh..opq"],
+        ["file", "out/x"],
+        ["file", "up/y"],
+        ["file", "file", "!"],
+      ],
     );
     assert.ok(exists(`${root}${outside}/x`) && exists(`${root}/outside/y`));
     assert.deepEqual([namesIn(outside), Deno.readTextFileSync(`${outside}/secret`)], [["secret"], "secret"]);
@@ -156,10 +165,10 @@ Deno.test("a pull asks again, resumes in the next run, and reads zstd of several
     ]);
     const digest = await writeLayout(folder, layer);
     const busy = (seconds: string) =>
-      Response.json({ errors: [{ message: "slow down" }] }, {
-        status: 429,
-        headers: { "retry-after": seconds },
-      });
+      Response.json(
+        { errors: [{ message: "slow down" }] },
+        { status: 429, headers: { "retry-after": seconds } },
+      );
     const answers = [
       busy("0"),
       new Response(ReadableStream.from([layer.subarray(0, 20)]), {

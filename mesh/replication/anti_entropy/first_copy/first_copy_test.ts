@@ -3,6 +3,7 @@ import { secretIn } from "../../../../state/identity/mod.ts";
 import { copyKey } from "../../../../state/record/mod.ts";
 import { VolumeStore } from "../../../../state/volume/mod.ts";
 import { verify } from "../../../../state/worker/mod.ts";
+import { slow } from "../../../../tests/support/form.ts";
 import { until } from "../../../../tests/support/slowness.ts";
 import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
 import { connect, get, keyOf, names, put, withNodes } from "../testing/volumes.ts";
@@ -53,7 +54,7 @@ Deno.test("a peer without a replica gets a first copy, resumes it after a cut, a
   );
 });
 
-Deno.test("large contents of a first copy come from several peers at once, although one lies and one is away", async () => {
+slow.test("large contents of a first copy come from several peers at once, although one lies and one is away", async () => {
   await withNodes(
     2,
     async (nodes, [folder]) => {

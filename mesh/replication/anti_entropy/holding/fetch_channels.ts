@@ -41,11 +41,10 @@ async function openChannel({ met: peers, holders }: FetchChannelsOptions, key: s
   const connection = met?.connections.at(-1);
   if (met === undefined || connection === undefined) return false;
   return await (met.fetching ??= new Promise<boolean>((ready) => {
-    connection.exchange({ do: "fetch" }, {
-      request: { do: "fetch" },
-      onBegun: () => ready(true),
-      silentMs: FETCH_MS,
-    })
+    connection.exchange(
+      { do: "fetch" },
+      { request: { do: "fetch" }, onBegun: () => ready(true), silentMs: FETCH_MS },
+    )
       .finally(() => {
         met.fetching = undefined;
         ready(false);

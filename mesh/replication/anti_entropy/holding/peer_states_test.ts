@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { slow } from "../../../../tests/support/form.ts";
 import { until } from "../../../../tests/support/slowness.ts";
 import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
 import { connect, keyOf, type Node, openNode, put, withNodes } from "../testing/volumes.ts";
@@ -77,7 +78,7 @@ Deno.test("AntiEntropy: contents count as kept elsewhere only if a peer has them
   );
 });
 
-Deno.test("AntiEntropy: two replicas know that they are equal although both got the change from a third", async () => {
+slow.test("AntiEntropy: two replicas know that they are equal although both got the change from a third", async () => {
   await withNodes(3, async (nodes) => {
     for (const [a, b] of [[0, 1], [0, 2], [1, 2]]) connect(nodes, a, b);
     for (const [i, { store }] of nodes.entries()) {

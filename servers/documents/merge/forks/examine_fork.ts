@@ -43,9 +43,11 @@ export function* examineFork(
     inserted.getOrInsertComputed(
       hash,
       () =>
-        new ItemSet((newObjects.get(hash) ?? []).map(({ id }) =>
-          jsonOf(doc, [infoOf(doc, id)!.type, id] as Value, [hash])
-        )),
+        new ItemSet(
+          (newObjects.get(hash) ?? []).map(({ id }) =>
+            jsonOf(doc, [infoOf(doc, id)!.type, id] as Value, [hash])
+          ),
+        ),
     );
   const successors = new Map<string, Operation[]>();
   for (const one of operations) for (const id of one.pred) successors.getOrInsert(id, []).push(one);

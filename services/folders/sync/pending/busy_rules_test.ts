@@ -8,16 +8,18 @@ Deno.test("busyStep", async (t) => {
   const copy: BusyStep = { kind: "copy" };
   const cases: [string, Partial<BusyFacts>, BusyStep][] = [
     ["a file that has spoilt no copy is not delayed", {}, ordinary],
-    ["after a spoilt copy, it has to rest", { spoiltCopies: 1, unchangedMs: 500 }, {
-      kind: "wait",
-      ms: 1500,
-    }],
+    [
+      "after a spoilt copy, it has to rest",
+      { spoiltCopies: 1, unchangedMs: 500 },
+      { kind: "wait", ms: 1500 },
+    ],
     ["a file that has rested is copied as usual", { spoiltCopies: 1, unchangedMs: 2000 }, ordinary],
     ["each spoilt copy doubles the rest", { spoiltCopies: 3, unchangedMs: 2000 }, { kind: "wait", ms: 6000 }],
-    ["the rest does not delay a copy that is due", { spoiltCopies: 9, dueInMs: 100 }, {
-      kind: "wait",
-      ms: 100,
-    }],
+    [
+      "the rest does not delay a copy that is due",
+      { spoiltCopies: 9, dueInMs: 100 },
+      { kind: "wait", ms: 100 },
+    ],
     ["a file that never rests is copied when it is due", { dueInMs: 0 }, copy],
     ["no ordinary copy begins during a pause", { wasTried: true }, { kind: "wait", ms: 2000 }],
     ["a quiet file does not wait for the end of a pause", { wasTried: true, unchangedMs: 2000 }, ordinary],

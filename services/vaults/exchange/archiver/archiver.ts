@@ -80,11 +80,11 @@ export class Archiver implements Disposable {
     const { vault, table, options: { folder, work } } = this;
     table.verify();
     const chunkKey = this.#chunkKey = chunkKeyOf(folder);
-    return await adoptPoints(other, { vault, table, work }, {
-      isForeign,
-      chunkKey,
-      ageSec: this.#clock.ageSec,
-    });
+    return await adoptPoints(
+      other,
+      { vault, table, work },
+      { isForeign, chunkKey, ageSec: this.#clock.ageSec },
+    );
   }
 
   /** Adds points for the replica's new snapshots and for its present tree, and finds its new purges. */

@@ -3,6 +3,7 @@ import { newPaperKey, paperRecipient } from "../../format/mod.ts";
 import { textsOf } from "../../points/testing/points.ts";
 import { type Copy, World } from "../testing/vaults.ts";
 import type { UpdateJob } from "./update_job.ts";
+import { slow } from "../../../../tests/support/form.ts";
 
 /** A vault that `owner` has started. With `asReleased`, an update knows nothing of guests, as in 0.3.0. */
 async function withGuest(
@@ -30,9 +31,13 @@ Deno.test("a guest adds changes to the owner's disk, but changes no key, retenti
   const { owner, guest } = await withGuest(world);
   const { paper, retention } = owner.memory.head!;
   for (
-    const request of [await newKey(), { prunes: { paper, shortens: true } }, { forgets: "0" }, {
-      upgrades: true,
-    }, { compresses: false }]
+    const request of [
+      await newKey(),
+      { prunes: { paper, shortens: true } },
+      { forgets: "0" },
+      { upgrades: true },
+      { compresses: false },
+    ]
   ) {
     await assert.rejects(guest.update(request), /is a guest/);
   }
@@ -65,7 +70,7 @@ Deno.test("a guest administers a vault of its own, and a member that joins it do
   assert.deepEqual(member.memory.paperSuspects, [guest.key]);
 });
 
-Deno.test("a member puts back the key and the retention that an older guest has changed", async () => {
+slow.test("a member puts back the key and the retention that an older guest has changed", async () => {
   await using world = new World();
   const { owner, guest, asReleased } = await withGuest(world);
   const { paper, retention } = owner.memory.head!;

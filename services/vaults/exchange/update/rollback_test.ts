@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { FolderStore } from "../../store/mod.ts";
 import { type Copy, World } from "../testing/vaults.ts";
+import { slow } from "../../../../tests/support/form.ts";
 
 const SHORT = { journal: { records: 4, bytes: 1 << 20 } };
 const LOST = 8;
@@ -69,7 +70,7 @@ for (const count of [2, LOST, LOST + 3]) {
   });
 }
 
-Deno.test("a rollback is refused, and both sides stay whole, if the new records are pruned too", async () => {
+slow.test("a rollback is refused, and both sides stay whole, if the new records are pruned too", async () => {
   await using world = new World();
   const copy = await rolledBack(world, SHORT);
   await writeFiles(copy, "new", 3 * LOST);

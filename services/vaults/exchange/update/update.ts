@@ -60,14 +60,18 @@ async function runUpdate(state: UpdateState, found: FoundHead): Promise<void> {
     digest !== readersDigest(head.readers) && digest !== state.memory.readers;
   state.isHeadDue ||= isRekeyed;
   const isShared = job.members && true;
-  const vault = state.vault = new OpenVault(state.objects, { ...head, paper, readers, isShared }, {
-    secret: job.secrets[0],
-    key: state.keys[0],
-    onCommit: (head, headName) => {
-      state.isHeadDue = false;
-      return state.remember({ head, headName, readers: digest });
+  const vault = state.vault = new OpenVault(
+    state.objects,
+    { ...head, paper, readers, isShared },
+    {
+      secret: job.secrets[0],
+      key: state.keys[0],
+      onCommit: (head, headName) => {
+        state.isHeadDue = false;
+        return state.remember({ head, headName, readers: digest });
+      },
     },
-  });
+  );
   // A first upload that is interrupted goes on without the command that knew the paper key.
   if (head.serial === 0 && !state.passedOver) await vault.commit({});
   if (job.uploadsEarly) return await uploadEarly(state, vault);

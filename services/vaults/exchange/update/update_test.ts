@@ -78,7 +78,7 @@ Deno.test("a vault shows no name or content, and restores checkpoint and log wit
   assert.deepEqual(restored.store.index.past.snapshots().map(({ name }) => name), ["MARKER-snapshot"]);
 });
 
-Deno.test("every flipped or dropped file is noticed, and the next update repairs it", async () => {
+slow.test("every flipped or dropped file is noticed, and the next update repairs it", async () => {
   await using world = new World();
   const alpha = await world.copy();
   await alpha.write("first", "one");
@@ -121,7 +121,7 @@ Deno.test("every flipped or dropped file is noticed, and the next update repairs
   assert.deepEqual((await world.copy(folder)).dump(), alpha.dump());
 });
 
-Deno.test("two replicas that never meet exchange through a vault, and both notice an old state", async () => {
+slow.test("two replicas that never meet exchange through a vault, and both notice an old state", async () => {
   await using world = new World();
   const alpha = await world.copy();
   await alpha.write("plan.md", "a\nb\nc\nd\ne\n");

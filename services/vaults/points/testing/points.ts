@@ -10,8 +10,8 @@ export function reading<T>(
   act: (points: RestorePoints, all: Point[]) => Promise<T>,
 ): Promise<T> {
   return world.locked("read", async (store) => {
-    await using points = (await RestorePoints.open(store, world.paperKey, () =>
-      Deno.makeTempDir({ dir: world.root })))!;
+    await using points =
+      (await RestorePoints.open(store, world.paperKey, () => Deno.makeTempDir({ dir: world.root })))!;
     return await act(points, await points.list());
   });
 }

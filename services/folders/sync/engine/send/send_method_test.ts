@@ -110,14 +110,17 @@ async function choose(
     asked.push(question);
     return yes.includes(question);
   }
-  const method = await chooseSendMethod({ ...NEW_SMALL_FILE, ...facts }, {
-    linkInTree: () => Promise.resolve(answer("linkInTree") || undefined),
-    thinSource: () => answer("thinSource") || undefined,
-    hasThinContents: () => Promise.resolve(answer("hasThinContents")),
-    hasLongJob: () => answer("hasLongJob"),
-    fitsCache: () => Promise.resolve(answer("fitsCache")),
-    sharedSpool: () => Promise.resolve(answer("sharedSpool") || undefined),
-  });
+  const method = await chooseSendMethod(
+    { ...NEW_SMALL_FILE, ...facts },
+    {
+      linkInTree: () => Promise.resolve(answer("linkInTree") || undefined),
+      thinSource: () => answer("thinSource") || undefined,
+      hasThinContents: () => Promise.resolve(answer("hasThinContents")),
+      hasLongJob: () => answer("hasLongJob"),
+      fitsCache: () => Promise.resolve(answer("fitsCache")),
+      sharedSpool: () => Promise.resolve(answer("sharedSpool") || undefined),
+    },
+  );
   const words: string[] = [method.kind];
   if ("thinSource" in method && method.thinSource) words.push("thin");
   if ("isLongJob" in method && method.isLongJob) words.push("long job");

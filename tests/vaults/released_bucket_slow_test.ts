@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { S3 } from "../../services/vaults/bucket/mod.ts";
 import { type UsedRelease, withUsedHome } from "../../state/testing/released_homes.ts";
-import { withSlow } from "../support/form.ts";
 import { lux9 as tryLux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
@@ -11,7 +10,7 @@ import { BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE } from "../released/program
 
 const BUCKET = "s3://tests/used";
 
-for (const release of withSlow([THIN_RELEASE], [BUCKET_RELEASE, GUEST_RELEASE])) {
+for (const release of [BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE] as const) {
   const name = `a volume of ${release} with a cache limit goes on with its bucket`;
   Deno.test(name, { ignore: !skipUnless(name, S3_SERVER) }, () => checkBucket(release));
 }

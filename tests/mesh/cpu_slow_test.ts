@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { type CommandResult, run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { IS_SHORT } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { Lab } from "./lab.ts";
 import { networkMissing } from "./network.ts";
@@ -52,8 +51,6 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
     await fails("cpu delta -- true", 255, /no node delta/);
     await beta.run("mesh", "allow", "alpha", "--cpu");
   });
-
-  if (IS_SHORT) return;
 
   await t.step("carries files, separate streams and the exit code", async () => {
     const result = await sh(

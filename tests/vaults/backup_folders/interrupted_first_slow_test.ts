@@ -20,8 +20,11 @@ Deno.test("a first backup that is interrupted during its scan", (t) =>
     async function begin(name: string) {
       sh(`mkdir ${name}; cd ${name}; seq ${FILES} | split -l 1 -a 3`);
       const added = lux9("vault", "add", `${top}/${name}`, `${top}/${name}.usb`, ...key, "--home", home);
-      await until("the scan begins", async () =>
-        (await Deno.readTextFile(`${home}/lux9.yaml`).catch(() => "")).includes(`${top}/${name}`), 60_000);
+      await until(
+        "the scan begins",
+        async () => (await Deno.readTextFile(`${home}/lux9.yaml`).catch(() => "")).includes(`${top}/${name}`),
+        60_000,
+      );
       return { added };
     }
 
@@ -43,8 +46,11 @@ Deno.test("a first backup that is interrupted during its scan", (t) =>
 
     await t.step("has no restore point if the folder is removed, until it is added again", async () => {
       const { added } = await begin("removed");
-      await until("the volume has a file", async () =>
-        (await Array.fromAsync(tree.list("/vol/removed"))).length > 0, 60_000);
+      await until(
+        "the volume has a file",
+        async () => (await Array.fromAsync(tree.list("/vol/removed"))).length > 0,
+        60_000,
+      );
       await order(tree, ["rm", `${top}/removed`], "/folders.ctl");
       assert.equal((await added).code, 1);
       const refused = await lux9(

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../os/mod.ts";
 import { type Files, FolderNode, type SyncedFolder } from "../folders/synced_folder.ts";
-import { slow } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { ERRORS, faultTest, forEachFault, pathsIn, tryFault, withFault } from "./inject.ts";
 
@@ -51,7 +50,7 @@ faultTest("a scan that meets an error", async (t) => {
   });
 });
 
-slow(faultTest)("a folder that cannot take the volume's changes", async (t) => {
+faultTest("a folder that cannot take the volume's changes", async (t) => {
   await using node = await FolderNode.start();
   await forEachFault(t, "the folder", ["fsync", "open", "readdir", "stat", "rename"], async (fault) => {
     const folder = await pausedFolder(node, BEFORE);

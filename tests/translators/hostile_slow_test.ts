@@ -8,7 +8,6 @@ import { fileURLToPath } from "node:url";
 import { errnoOf, reasonOf, Tree } from "../../9p/mod.ts";
 import { computingNode, test } from "./computing_node.ts";
 import { put, wasmOfText } from "./modules.ts";
-import { slow } from "../support/form.ts";
 import { within } from "../support/slowness.ts";
 import { text } from "../support/read_tree.ts";
 
@@ -68,7 +67,7 @@ test("each hostile module is an error on that read within its limit, and the nod
   );
 });
 
-slow(test)("a module that keeps failing is kept out, and a new content of it is not", async () => {
+test("a module that keeps failing is kept out, and a new content of it is not", async () => {
   const trap = '(module (memory (export "memory") 1) (func (export "_start") unreachable))';
   await using node = await computingNode([], { prepare: (home) => put(home, "bad", wasmOfText(trap)) });
   const { tree } = node;
@@ -84,7 +83,7 @@ slow(test)("a module that keeps failing is kept out, and a new content of it is 
   strictEqual(await text(tree, "/x/bad/data/t"), "");
 });
 
-slow(test)("what one user makes of a module keeps it out for that user only", async () => {
+test("what one user makes of a module keeps it out for that user only", async () => {
   // It does what its first argument's last character says: 1 is a trap.
   const asked = `(module
     (import "wasi_snapshot_preview1" "args_get" (func $get (param i32 i32) (result i32)))
@@ -111,7 +110,7 @@ slow(test)("what one user makes of a module keeps it out for that user only", as
   strictEqual(await text(tree, "/x/asked:0/data/t"), "");
 });
 
-slow(test)("a client that goes away ends the run that only it waited for", async () => {
+test("a client that goes away ends the run that only it waited for", async () => {
   await using node = await computingNode(["sha256"], {
     prepare: (home) =>
       put(
@@ -139,7 +138,7 @@ slow(test)("a client that goes away ends the run that only it waited for", async
   strictEqual((await text(tree, "/x/sha256/data/t")).length > 0, true);
 });
 
-slow(test)("what a module prints is shown as text, in bounds", async () => {
+test("what a module prints is shown as text, in bounds", async () => {
   const wat =
     `(module (import "wasi_snapshot_preview1" "fd_write" (func $w (param i32 i32 i32 i32) (result i32)))
     (import "wasi_snapshot_preview1" "proc_exit" (func $exit (param i32)))
@@ -158,7 +157,7 @@ slow(test)("what a module prints is shown as text, in bounds", async () => {
   }
 });
 
-slow(test)("a module's changed, broken or missing files are told as what they are", async () => {
+test("a module's changed, broken or missing files are told as what they are", async () => {
   await using node = await computingNode([]);
   const { tree } = node;
   const module = await tree.readFile("/translators/built-in/sha256/module.wasm");

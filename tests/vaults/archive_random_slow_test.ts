@@ -1,6 +1,5 @@
 /** Every state that a vault has confirmed restores within the retention. archive_years_slow_test.ts runs the same for years. */
 import assert from "node:assert/strict";
-import { slow } from "../support/form.ts";
 import { seeds } from "../support/seeds.ts";
 import { simulate } from "./archive_simulation.ts";
 
@@ -12,7 +11,7 @@ for (const seed of seeds(1, 3)) {
   });
 }
 
-slow.test("the simulation fails for a vault without restore points", async () => {
+Deno.test("the simulation fails for a vault without restore points", async () => {
   await assert.rejects(
     simulate({ seed: 1, days: 10, eventDays: 20, hasPoints: false }),
     /confirmed state .* does not restore/,

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync } from "node:fs";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { IS_SHORT } from "../support/form.ts";
 import { until } from "../support/slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
@@ -37,8 +36,6 @@ interopTest("translators reach the nodes that trust their publisher", await netw
     assert.equal(await beta.run("cat", "/x/shout/data/a"), "hello!");
     assert.match(await refusal(beta, "rm", "shout"), /comes from alpha/);
   });
-
-  if (IS_SHORT) return;
 
   await t.step("built-in and local names stay, and the difference is reported", async () => {
     assert.match(await refusal(alpha, "install", "--mesh", head, "--name", "wc"), /wc is built in/);

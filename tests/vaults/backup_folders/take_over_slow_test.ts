@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { IS_SHORT } from "../../support/form.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 import { latest, shellIn, textsIn } from "./files.ts";
@@ -61,8 +60,6 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
       assert.match(await heir.on("status", "--check"), /; excludes \*\.key/);
       sh("rm new/docs/private.key");
     });
-
-    if (IS_SHORT) return;
 
     await t.step("the old machine stops, also while the vault is away", async () => {
       sh("echo stale >docs/thesis");

@@ -1,6 +1,5 @@
 /** Copies of a volume as a person has them: cloned, changed apart, brought together, stopped in the middle, on a disk that is full. */
 import assert from "node:assert/strict";
-import { slow } from "../../support/form.ts";
 import { assertBytes } from "../../support/assert_bytes.ts";
 import { DatabaseSync } from "node:sqlite";
 import { receiveClone, type Source, verify } from "../../../state/worker/mod.ts";
@@ -103,7 +102,7 @@ Deno.test("sync: who lost a name is listed, shown and resolved until it is, what
   });
 });
 
-slow.test("sync: a clone and its source, with nodes and without, become one tree, and conflicts are told and ended", async () => {
+Deno.test("sync: a clone and its source, with nodes and without, become one tree, and conflicts are told and ended", async () => {
   await inFolder(async (folder) => {
     const [a, b] = await twoHomes(folder, 3, false);
     const yaml = "mounts: [{at: /data, volume: data}]\n";
@@ -153,7 +152,7 @@ slow.test("sync: a clone and its source, with nodes and without, become one tree
   });
 });
 
-slow.test("sync: killed and interrupted at any moment it goes on where it was", async () => {
+Deno.test("sync: killed and interrupted at any moment it goes on where it was", async () => {
   await inFolder(async (folder) => {
     const [a, b] = await twoHomes(folder, 150);
     let kills = 0;
@@ -181,7 +180,7 @@ slow.test("sync: killed and interrupted at any moment it goes on where it was", 
   });
 });
 
-slow.test("sync: ^C ends the wait for a node that does not answer, and a clone that was stopped is removed as a volume is", async () => {
+Deno.test("sync: ^C ends the wait for a node that does not answer, and a clone that was stopped is removed as a volume is", async () => {
   await inFolder(async (folder) => {
     const home = `${folder}/home`;
     const socket = `${folder}/silent`;
@@ -214,7 +213,7 @@ slow.test("sync: ^C ends the wait for a node that does not answer, and a clone t
   });
 });
 
-slow.test("sync: --watch goes on with a node that was started anew", async () => {
+Deno.test("sync: --watch goes on with a node that was started anew", async () => {
   await inFolder(async (folder) => {
     const [a, b] = await twoHomes(folder, 1, false);
     const yaml = "mounts: [{at: /data, volume: data}]\n";
@@ -247,7 +246,7 @@ slow.test("sync: --watch goes on with a node that was started anew", async () =>
   });
 });
 
-slow.test("sync: ^C ends an exchange with a node that hangs in the middle of it", async () => {
+Deno.test("sync: ^C ends an exchange with a node that hangs in the middle of it", async () => {
   await inFolder(async (folder) => {
     const [a, b] = await twoHomes(folder, 1, false);
     await using node = await TestNode.start({ home: a, yaml: "mounts: [{at: /data, volume: data}]\n" });
@@ -277,7 +276,7 @@ slow.test("sync: ^C ends an exchange with a node that hangs in the middle of it"
   });
 });
 
-slow.test("sync: the copies of a home write with one key, those of another home and of a copied one with others", async () => {
+Deno.test("sync: the copies of a home write with one key, those of another home and of a copied one with others", async () => {
   await inFolder(async (folder) => {
     const [a, b, copied] = ["a", "b", "copied"].map((name) => `${folder}/${name}`);
     const keyOf = (home: string, volume: string) => {
@@ -314,7 +313,7 @@ slow.test("sync: the copies of a home write with one key, those of another home 
   });
 });
 
-slow.test("sync: one volume that cannot be opened is told, as JSON too, and the others go on", async () => {
+Deno.test("sync: one volume that cannot be opened is told, as JSON too, and the others go on", async () => {
   await inFolder(async (folder) => {
     const homes = [`${folder}/a`, `${folder}/b`];
     await Deno.mkdir(homes[0]);
@@ -345,7 +344,7 @@ slow.test("sync: one volume that cannot be opened is told, as JSON too, and the 
   });
 });
 
-slow.test("sync: a copy on demand reads from the other one while lux9 sync --watch goes on, and says what would help where it does not", async () => {
+Deno.test("sync: a copy on demand reads from the other one while lux9 sync --watch goes on, and says what would help where it does not", async () => {
   await inFolder(async (folder) => {
     const a = `${folder}/a`;
     const b = `${folder}/b`;
