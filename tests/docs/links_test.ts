@@ -45,7 +45,10 @@ Deno.test("links in the docs lead to files and headings that exist", () => {
 });
 
 Deno.test("source paths and tasks that the docs name exist", () => {
-  const folders = new Set(namesIn("").filter((name) => !name.startsWith(".") && name !== "lux9"));
+  // Only a bundled copy has dist, and only a release has all of its files.
+  const folders = new Set(
+    namesIn("").filter((name) => !name.startsWith(".") && !["lux9", "dist"].includes(name)),
+  );
   const { tasks } = JSON.parse(Deno.readTextFileSync(join(ROOT, "deno.json")));
   const missing = PAGES.flatMap((page) => {
     const paths = [...proseOf(page).replaceAll(MCP_METHODS, "").matchAll(/`((\w+)\/[\w./-]+)`/g)]

@@ -330,7 +330,10 @@ Deno.test("a single writer's slow release does not undo its next head", async ()
 Deno.test("vault sync reports its failure although a retry has begun", async () => {
   const sync = () => Promise.reject(new NineError("EHOSTUNREACH", "no answer"));
   const vaults = {
-    backups: { loadUnread: () => [], active: [{ file: { volume: "data" }, sync, replica() {} }] },
+    backups: {
+      loadUnread: () => [],
+      active: [{ file: { volume: "data" }, sync, replica() {}, lacksChanges: () => true }],
+    },
     discovery: { now() {} },
     caches: { retry: () => Promise.resolve() },
     host: { flush: () => [] },

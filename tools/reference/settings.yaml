@@ -48,6 +48,7 @@ folders[].path: Its path in the tree
 folders[].direction: Which way changes go
 folders[].paused: Suspends syncing
 folders[].thin: Makes it a [thin folder](../how-to/thin-folders.md)
+folders[].allowPlainCopy: Accepts a copy of an encrypted folder in a data directory that is not encrypted
 folders[].backup: Makes it a [backup folder](vaults.md#backup-folders)
 folders[].backup.exclude: Patterns to leave out, as in `.gitignore`
 folders[].backup.excludeCaches: Leaves out directories that are tagged as caches
