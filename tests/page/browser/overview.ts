@@ -46,13 +46,13 @@ export async function overview(me: Person): Promise<void> {
   for (const token of [await lab.newToken("/:write"), await lab.newToken("/:write", "nobody")]) {
     const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
     for (
-      const [route, body] of [["overview"], ["mesh/routes"], ["mesh/verdicts"], [
-        "overview/dismiss",
-        '{"name": "kv"}',
-      ], [
-        "overview/folder",
-        JSON.stringify({ folder, action: "pause" }),
-      ]]
+      const [route, body] of [
+        ["overview"],
+        ["mesh/routes"],
+        ["mesh/verdicts"],
+        ["overview/dismiss", '{"name": "kv"}'],
+        ["overview/folder", JSON.stringify({ folder, action: "pause" })],
+      ]
     ) {
       const response = await fetch(`${lab.url}/api/v1/${route}`, {
         method: body ? "POST" : "GET",

@@ -60,8 +60,15 @@ const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>
   photos: () => [photos],
   outcomes: () => [editors, syncedFolders, results, offlineOutcomes].flatMap(({ STEPS }) => STEPS),
   "servers, advice and ask": () => [servers, advice, asking, editingDocuments, refusedSaves],
-  "a pinned folder":
-    () => [pinning, computingOffline, editingOffline, comingBack, silentNode, anotherUser, refusedEdit],
+  "a pinned folder": () => [
+    pinning,
+    computingOffline,
+    editingOffline,
+    comingBack,
+    silentNode,
+    anotherUser,
+    refusedEdit,
+  ],
 };
 const SIZES = {
   desktop: { viewport: { width: 1280, height: 900 }, colorScheme: "light" },

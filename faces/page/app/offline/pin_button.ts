@@ -19,10 +19,12 @@ export async function pinButton(path: string, user: string): Promise<Child> {
     const pin = (await pinned.store.pins()).find((one) => one.path === path);
     if (pin?.copiedAt && !pin.missing && pin.translators) {
       toast("You can now read and edit this folder offline");
-    } else {failureToast(
+    } else {
+      failureToast(
         "Not all of the folder is on this device. ",
         h("a", { href: link("pinned") }, "See why"),
-      );}
+      );
+    }
   });
   element.title = "Keep this folder on this device, to read and edit it offline";
   return element;

@@ -98,10 +98,10 @@ async function savingInARenamedFolder(me: Person): Promise<void> {
   await me.sees("a.txt already exists");
   await me.names("b.txt");
   await me.find("heading", "b.txt").waitFor();
-  assert.deepEqual([await me.lab.read("/data/after/a.txt"), await me.lab.read("/data/after/b.txt")], [
-    "one\r\n",
-    "mine\r\n",
-  ]);
+  assert.deepEqual(
+    [await me.lab.read("/data/after/a.txt"), await me.lab.read("/data/after/b.txt")],
+    ["one\r\n", "mine\r\n"],
+  );
 }
 
 async function savingWhileAProgramAppends(me: Person): Promise<void> {
