@@ -25,3 +25,13 @@ for (const how of ["unshare", "--with"]) {
     assert.deepEqual([accessAfter([key]), accessAfter()], ["write", "write"]);
   });
 }
+
+Deno.test("a guest that was invited to read does not write a volume that others may write", () => {
+  const nas = new Node("nas").found();
+  const [{ id: share }] = nas.write(TERMS);
+  const secret = secretOf("guest");
+  nas.write(invite(secret, { role: "relay", only: { share, mayWrite: false }, uses: 1, expires: 2 ** 32 }));
+  nas.admit("friend", secret);
+  const { volumes, members } = nas.operations.membership;
+  assert.equal(accessTo(volumes.get(share)!, members.get(signerNamed("friend").key)!), "read");
+});
