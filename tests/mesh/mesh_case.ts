@@ -1,7 +1,7 @@
 import { interopTest } from "../interop/interop_test_case.ts";
 import { networkMissing } from "./network.ts";
 
-/** A test with real nodes in a network of their own. CI runs the short form, `deno task suite mesh-lab` the long one. */
+/** A test with real nodes in a network of their own. Its test file runs the short form, and `deno task suite mesh-lab` the long one. */
 export interface MeshCase {
   readonly name: string;
   /** It puts a delay into links. */

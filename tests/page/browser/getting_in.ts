@@ -8,7 +8,7 @@ import { launch } from "./visit.ts";
 
 const WAIT_MS = 30_000;
 
-/** The browser's side of getting_in_test.ts. Each visit has its own cookies. */
+/** The browser's side of getting_in_slow_test.ts. Each visit has its own cookies. */
 export class Visitor {
   private constructor(readonly browser: Browser, readonly lab: Lab, readonly token: string) {}
 

@@ -1,4 +1,4 @@
-/** The steps of setup_test.ts. The laptop's browser has the size of a phone. */
+/** The steps of setup_slow_test.ts. The laptop's browser has the size of a phone. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
