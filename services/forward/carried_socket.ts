@@ -1,8 +1,16 @@
 import { Socket } from "node:net";
 import { ioBuffer } from "../../lib/io/io_buffer.ts";
 import { FRAME_HEAD_BYTES, frameHead } from "../../mesh/network/resumable/mod.ts";
-import { c, errno, MSG_DONTWAIT, MSG_NOSIGNAL, resetConnection, SHUT_WR } from "../../os/libc/mod.ts";
-import { Errno } from "../../os/mod.ts";
+import {
+  c,
+  errno,
+  F_DUPFD_CLOEXEC,
+  MSG_DONTWAIT,
+  MSG_NOSIGNAL,
+  resetConnection,
+  SHUT_WR,
+} from "../../os/libc/mod.ts";
+import { Errno, NineError } from "../../os/mod.ts";
 import type { Meter } from "./terms.ts";
 import { TUNNEL, type Tunnel, type TunnelEnd } from "./tunnel.ts";
 
@@ -46,11 +54,10 @@ export class CarriedSocket implements TunnelEnd {
     readonly meter: Meter,
     readonly onEnd: (outcome: Outcome) => void,
   ) {
-    this.#socket = new Socket({
-      fd,
-      allowHalfOpen: true,
-      onread: { buffer: frame.subarray(FRAME_HEAD_BYTES), callback: (count: number) => this.#send(count) },
-    }).on("error", () => this.#end("failed", TUNNEL.broken)).on("end", () => {
+    this.#socket = socketOn(fd, (count) => this.#send(count)).on(
+      "error",
+      () => this.#end("failed", TUNNEL.broken),
+    ).on("end", () => {
       this.#hasReadAll = true;
       if (this.#cannotWrite) this.#end("failed", TUNNEL.broken);
       else tunnel.send(TUNNEL.end, number);
@@ -156,11 +163,25 @@ export class CarriedSocket implements TunnelEnd {
     if (this.#isOver) return;
     this.#isOver = true;
     clearTimeout(this.#creditTimer);
-    if (outcome !== "done" && !this.#socket.destroyed) resetConnection(this.fd);
+    if (outcome !== "done") resetConnection(this.fd);
     this.#socket.destroy();
+    c.close(this.fd);
     this.tunnel.ends.delete(this.number);
     this.tunnel.spareBytes += this.#window - WINDOW_BYTES_FIRST;
     if (frameType !== undefined) this.tunnel.send(frameType, this.number);
     this.onEnd(outcome);
   }
+}
+
+/** A socket that reads into `frame`. It gets a duplicate, since Deno closes the descriptor of a TCP socket that it adopts. */
+function socketOn(fd: number, onRead: (count: number) => boolean): Socket {
+  const duplicate = c.fcntl(fd, F_DUPFD_CLOEXEC, 0);
+  if (duplicate < 0) {
+    return new Socket().destroy(new NineError("EMFILE", "No descriptor is left for a connection"));
+  }
+  return new Socket({
+    fd: duplicate,
+    allowHalfOpen: true,
+    onread: { buffer: frame.subarray(FRAME_HEAD_BYTES), callback: onRead },
+  });
 }
