@@ -21,10 +21,10 @@ const MSIZE = 8 * MIB + 24;
 /** A tree with a file of 8 MiB, served by this process with a short stall time, and its owner. */
 async function start(options: ServedOptions = {}): Promise<Served & { readonly owner: Client }> {
   const served = await serveHere({ stallMs: STALL_MS, ...options });
+  // Not through the socket, where a busy machine would make the owner's own long write stall.
+  await Deno.writeFile(`${served.home}/data/large`, new Uint8Array(8 * MIB).fill(1));
+  await Deno.writeFile(`${served.home}/data/small`, new Uint8Array(4096));
   const owner = await connect(served.socket, { msize: MSIZE });
-  const data = await owner.walk(owner.root, "data");
-  await owner.put(data, "large", new Uint8Array(8 * MIB).fill(1));
-  await owner.put(data, "small", new Uint8Array(4096));
   return {
     ...served,
     owner,
