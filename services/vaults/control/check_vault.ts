@@ -12,7 +12,7 @@ import type { VaultArgument } from "./commands.ts";
 import { flushAndSync } from "./sync_vaults.ts";
 import type { VaultParts } from "./vault_parts.ts";
 
-/** What the update before a check has found. */
+/** The result of the update that runs before a check. */
 interface Update {
   /** The changes from before the command that the vault still lacks. */
   readonly missing: readonly string[];

@@ -252,7 +252,7 @@ function checkPosition(index: BaseIndex, { opening }: TreeRoot, indexFile: strin
   if (noted) removeQuietly(file);
 }
 
-/** Fills a new index from the one that the directory had before it was removed or moved, or else from that of its original. */
+/** Fills a new index from the one that the directory had before it was removed or moved, or else from its original's index. */
 function inheritIndex(
   index: BaseIndex,
   disk: Disk,

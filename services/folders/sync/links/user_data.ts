@@ -6,7 +6,7 @@ import { CACHE_SIGNATURE, CACHE_TAG, isNamedCache } from "../ignore/exclusions.t
 
 /** The system makes their files again. Below /run, only /run/media has disks. */
 const TRANSIENT = /^\/(run(?!\/media(\/|$))|proc|sys|var\/cache|nix\/store|gnu\/store)(\/|$)/;
-/** What root owns in these comes from packages. */
+/** Root's files in these folders come from packages. */
 const PACKAGED = /^\/(usr|bin|sbin|lib|lib32|lib64|snap)(\/|$)/;
 const STICKY = 0o1000;
 /** Each scan looks again, so the search for a file ends after so many names. */
