@@ -9,6 +9,7 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { Files } from "../mesh/files.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
+import { slow } from "../support/form.ts";
 import { eventually, until } from "../support/slowness.ts";
 import { PREVIOUS_RELEASE, releaseMissing, sharedRelease } from "./program.ts";
 import { rigMissing } from "../interop/fuse/rig.ts";
@@ -125,14 +126,14 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
     },
   });
 
-  await test.step("a job that ran on one does not run on the other", async () => {
+  await slow(test.step)("a job that ran on one does not run on the other", async () => {
     for (const [first, second] of pairs) {
       assert.equal(await first.run("once", `job-${first.name}`, "--", "echo", "ran"), "ran\n");
       assert.doesNotMatch(await second.run("once", `job-${first.name}`, "--", "echo", "again"), /^again/);
     }
   });
 
-  await test.step("each gets a translator that the other publishes, with its clock", async () => {
+  await slow(test.step)("each gets a translator that the other publishes, with its clock", async () => {
     for (const [publisher, follower] of pairs) {
       const name = `count-${publisher.name}`;
       const folder = `${lab.network.folder}/${name}`;
@@ -149,43 +150,46 @@ async function checkMesh(test: Deno.TestContext): Promise<void> {
 
   await test.step("thin folders exchange large files both ways", () => exchangeThin(last, today));
 
-  await test.step("its folders and vaults go on in an update on trial, and after a rollback", async () => {
-    const [folder, vault, key] = ["plans", "usb", "key"].map((name) => `${lab.network.folder}/${name}`);
-    await Deno.mkdir(folder);
-    for (const name of ["edited", "gone-0", "gone-1"]) await Deno.writeTextFile(`${folder}/${name}`, name);
-    await last.run("folder", "add", folder, "/vol/last/plans");
-    await Deno.writeTextFile(key, /AGE-SECRET\S+/.exec(await last.run("vault", "add", "last", vault))![0]);
-    const [work, safe, out] = ["work", "safe", "out"].map((name) => `${lab.network.folder}/${name}`);
-    await Deno.mkdir(work);
-    await Deno.writeTextFile(`${work}/before`, largeText("before"));
-    await last.run("vault", "add", work, safe);
-    for (const [round, launcher] of [LAUNCHER, last.launcher].entries()) {
-      await last.stop("SIGKILL");
-      // Without its index, the folder would get the removed file back, and a conflict for the edit.
-      await Deno.remove(`${folder}/gone-${round}`);
-      await Deno.writeTextFile(`${folder}/edited`, `round ${round}`);
-      // The release has to understand the base that the trial made for a large file.
-      await Deno.writeTextFile(`${folder}/large`, `${round}`.padEnd(1_200_000, "abc"));
-      for (const other of [thinFolder(last), work]) {
-        await Deno.writeTextFile(`${other}/round-${round}`, largeText(`round-${round}`));
+  await slow(test.step)(
+    "its folders and vaults go on in an update on trial, and after a rollback",
+    async () => {
+      const [folder, vault, key] = ["plans", "usb", "key"].map((name) => `${lab.network.folder}/${name}`);
+      await Deno.mkdir(folder);
+      for (const name of ["edited", "gone-0", "gone-1"]) await Deno.writeTextFile(`${folder}/${name}`, name);
+      await last.run("folder", "add", folder, "/vol/last/plans");
+      await Deno.writeTextFile(key, /AGE-SECRET\S+/.exec(await last.run("vault", "add", "last", vault))![0]);
+      const [work, safe, out] = ["work", "safe", "out"].map((name) => `${lab.network.folder}/${name}`);
+      await Deno.mkdir(work);
+      await Deno.writeTextFile(`${work}/before`, largeText("before"));
+      await last.run("vault", "add", work, safe);
+      for (const [round, launcher] of [LAUNCHER, last.launcher].entries()) {
+        await last.stop("SIGKILL");
+        // Without its index, the folder would get the removed file back, and a conflict for the edit.
+        await Deno.remove(`${folder}/gone-${round}`);
+        await Deno.writeTextFile(`${folder}/edited`, `round ${round}`);
+        // The release has to understand the base that the trial made for a large file.
+        await Deno.writeTextFile(`${folder}/large`, `${round}`.padEnd(1_200_000, "abc"));
+        for (const other of [thinFolder(last), work]) {
+          await Deno.writeTextFile(`${other}/round-${round}`, largeText(`round-${round}`));
+        }
+        await Deno.remove(`${thinFolder(last)}/${["sea", "sky"][round]}`);
+        last.launcher = launcher;
+        await last.start(["env", "LUX9_HELD_FORMAT=8"]);
+        await last.run("folder", "scan", folder);
+        assert.equal(
+          await last.run("ls", "/vol/last/plans"),
+          round === 0 ? "edited\ngone-1\nlarge\n" : "edited\nlarge\n",
+        );
+        await last.run("vault", "sync");
+        await sameTree(lab, "last", (tree) => tree.some((line) => line.includes(`round ${round}`)));
+        await holdsLarge(thinFolder(today), ["round-0", round === 0 ? "sky" : "round-1"]);
       }
-      await Deno.remove(`${thinFolder(last)}/${["sea", "sky"][round]}`);
-      last.launcher = launcher;
-      await last.start(["env", "LUX9_HELD_FORMAT=8"]);
-      await last.run("folder", "scan", folder);
-      assert.equal(
-        await last.run("ls", "/vol/last/plans"),
-        round === 0 ? "edited\ngone-1\nlarge\n" : "edited\nlarge\n",
-      );
-      await last.run("vault", "sync");
-      await sameTree(lab, "last", (tree) => tree.some((line) => line.includes(`round ${round}`)));
-      await holdsLarge(thinFolder(today), ["round-0", round === 0 ? "sky" : "round-1"]);
-    }
-    await last.run("vault", "restore", vault, "--as", "again", "--key", key);
-    assert.equal(await last.run("cat", "/vol/again/plans/edited"), "round 1");
-    await last.run("vault", "restore", safe, "--to", out, "--key", key);
-    await holdsLarge(out, ["before", "round-0", "round-1"]);
-  });
+      await last.run("vault", "restore", vault, "--as", "again", "--key", key);
+      assert.equal(await last.run("cat", "/vol/again/plans/edited"), "round 1");
+      await last.run("vault", "restore", safe, "--to", out, "--key", key);
+      await holdsLarge(out, ["before", "round-0", "round-1"]);
+    },
+  );
 
   await test.step("a document merges the edits of both", () => exchangeDocument(last, today));
 

@@ -36,6 +36,9 @@ const UNIT_CPU_SEC_MAX = 15;
 
 /** -A as in the launcher: what uses FFI can do anything. Only the source has its types checked. */
 const TEST_ARGS = ["test", "-A", "--no-check", "--cached-only", "--no-prompt"];
+/** V8 optimises Automerge anew in each Worker, which a test soon ends. With this, it waits ten times as long. */
+const V8_ARGS = ["--v8-flags=--wasm-tiering-budget=130000000"];
+const BUNDLED_ARGS = ["--preload=./tools/test/bundled_workers.ts"];
 
 /** The checks, then the tests in the order of their paths, and last those that boot a guest. */
 export function plan(sources: readonly string[], options: PlanOptions): Job[] {
@@ -81,9 +84,9 @@ function checksOf(tier: Tier): Job[] {
     check(`simulate copies ${options}`, cpuSec, "task", "simulate", "copies", ...options.split(" "));
   const simulations = tier === ALL
     ? [copies(300, "--first 1 --count 1000"), copies(300, "--first 1001 --count 1000")]
-    : [copies(15, "--first 1001 --count 50")];
+    : [copies(17, "--first 1001 --count 25")];
   return [
-    check("types", 90, "task", "static", "types"),
+    check("types", 130, "task", "static", "types"),
     check("fmt", 25, "task", "static", "fmt"),
     check("lint", 55, "task", "static", "lint"),
     check("page", 15, "task", "static", "page"),
@@ -107,23 +110,29 @@ function groupsOf(files: readonly string[], { tier, runsFilesAlone }: PlanOption
 
 function jobOf(files: readonly string[], { tier, filter, bundled }: PlanOptions): Job {
   const [first, last] = [files[0], files[files.length - 1]].map((file) => file.replace(/_test\.ts$/, ""));
+  const isBundled = bundled ?? runsBundled(files[0], tier);
   return {
     name: files.length === 1 ? files[0] : `unit tests ${first} … ${last}`,
-    args: [...TEST_ARGS, ...filter === undefined ? [] : ["--filter", filter], ...files],
+    args: [
+      ...TEST_ARGS,
+      ...V8_ARGS,
+      ...isBundled ? BUNDLED_ARGS : [],
+      ...filter === undefined ? [] : ["--filter", filter],
+      ...files,
+    ],
     files,
     filter,
     cpuSec: cpuSecOfFiles(files, tier),
-    isBundled: bundled ?? runsBundled(files[0], tier),
+    isBundled,
   };
 }
 
 /**
- * Users install the bundled program, and its nodes and commands start faster. So CI tests that form wherever tests cross
- * folders. `--all` tests the source there, except that the manual and the mesh load every part of the bundle once.
+ * Users install the bundled program, and its nodes, commands and Workers start faster. So CI tests that form.
+ * `--all` tests the source, except that the manual and the mesh load every part of the bundle once.
  */
 function runsBundled(file: string, tier: Tier): boolean {
-  if (tier === CI) return file.startsWith("tests/");
-  return tier === ALL && /^tests\/(docs|mesh)\//.test(file);
+  return tier === CI || tier === ALL && /^tests\/(docs|mesh)\//.test(file);
 }
 
 function cpuSecOfFiles(files: readonly string[], tier: Tier): number {

@@ -1,10 +1,11 @@
 /**
  * Modules that mean no good, a file each in testdata/hostile/: `;; reason: …` is what its run must fail with,
  * `;; says: …` what the error must say, `;; limits: …` what is allowed beyond the usual. After each, an honest run works.
- * Each runs in a confined process and in a Worker.
+ * Each runs in a confined process, as other people's modules do, and in the whole form also in a Worker.
  */
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
+import { withSlow } from "../../tests/support/form.ts";
 import { packFiles, pythonModule } from "../script/mod.ts";
 import { WASI_FUNCTIONS } from "../wasi/mod.ts";
 import { CAT, command, engineTest, LIMITS, type Source, source, testEngine, wat } from "./testing/fixture.ts";
@@ -40,7 +41,7 @@ engineTest({
       await t.step(name, async () => {
         const { module, reason, says, limits } = read(name);
         const wallMs = reason === "deadline" ? WALL_MS : TIMEOUT_MS;
-        for (isInWorker of [false, true]) {
+        for (isInWorker of withSlow([false], [true])) {
           const { wallUs, failure, output } = await run(module, { wallMs, ...limits });
           assert.equal(failure?.reason, reason, failure?.error.message);
           for (const words of says) assert.ok(failure.error.message.includes(words), failure.error.message);

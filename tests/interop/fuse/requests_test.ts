@@ -6,6 +6,7 @@ import { interopTest } from "../interop_test_case.ts";
 import { replyProxy } from "./reply_proxy.ts";
 import { mountOwn, Rig, rigMissing, sh } from "./rig.ts";
 import { LAUNCHER } from "../../../os/mod.ts";
+import { slow } from "../../support/form.ts";
 import { eventually } from "../../support/slowness.ts";
 
 interopTest("fuse: requests to the node", rigMissing(), async (t) => {
@@ -87,7 +88,7 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
     },
   });
 
-  await t.step("commands take paths inside a mount, and ask the node that is mounted", async () => {
+  await slow(t.step)("commands take paths inside a mount, and ask the node that is mounted", async () => {
     await using part = await rig.mount("--aname", "/volume");
     const lux9 = (folder: string, words: string) =>
       sh(`cd "$2"; "$1" ${words} 2>&1 || echo failed`, LAUNCHER, folder);
@@ -103,7 +104,7 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
     assert.match(await lux9("/", `unmount --home ${rig.home} ${part.directory}`), /use lux9 umount /);
   });
 
-  await t.step("requests behind a failed walk leave no errors of their own", async () => {
+  await slow(t.step)("requests behind a failed walk leave no errors of their own", async () => {
     await inMount("test ! -e host/absent");
     const errors = await rig.lux9("cat", "/log/errors");
     assert.match(errors, /absent/);
@@ -120,7 +121,7 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
     },
   );
 
-  await t.step({
+  await slow(t.step)({
     name: "below /n, a listing brings the names of extended attributes, and a change drops them",
     ignore: rigMissing("python3") !== undefined,
     async fn() {

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { LAUNCHER } from "../../../os/mod.ts";
 import { run, which } from "../../interop/command.ts";
-import { slow } from "../../support/form.ts";
 import { inFolder } from "../../support/lux9_command.ts";
 import { MOUNTS } from "../../support/privileges.ts";
 import { skipUnless, WASMTIME } from "../../support/skip.ts";
@@ -59,7 +58,7 @@ Deno.test("lux9 demo plays its steps on loopback, apart from the user's node", a
   });
 });
 
-slow.test("lux9 demo works without Landlock, and says what is weaker there", async () => {
+Deno.test("lux9 demo works without Landlock, and says what is weaker there", async () => {
   const name = "lux9 demo without Landlock";
   if (!skipUnless(name, NAMESPACES) || !skipUnless(name, WASMTIME)) return;
   await inFolder(async (folder) => {
@@ -69,7 +68,7 @@ slow.test("lux9 demo works without Landlock, and says what is weaker there", asy
   });
 });
 
-slow.test("a failed step fails lux9 demo, which still stops its nodes", async () => {
+Deno.test("a failed step fails lux9 demo, which still stops its nodes", async () => {
   if (!skipUnless("a failed step of lux9 demo", NAMESPACES)) return;
   await inFolder(async (folder) => {
     Deno.mkdirSync(`${folder}/bin`);
