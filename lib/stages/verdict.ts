@@ -13,6 +13,7 @@ export interface StandingProblem {
     | "skipped-mount"
     | "linked-folder"
     | "inner-rules"
+    | "unsent-changes"
     | "redirected-path"
     | "unconfirmed"
     | "missed-exclusion"

@@ -21,7 +21,7 @@ export interface Measurement {
   readonly gap?: Gap;
 }
 
-const LINKS_SHOWN_MAX = 10;
+const PATHS_SHOWN_MAX = 10;
 
 const STALLED = `it has made no progress for more than ${STALL_MS / 1000} s. ` +
   "Check its disk, and the nodes or vaults that have its contents";
@@ -104,8 +104,30 @@ export function folderProblems(row: FolderRow): StandingProblem[] {
   return problems;
 }
 
+/** The changes in a folder that it does not send to its volume. */
+export function keptBackCount({ direction, unsynced, specialFiles = 0 }: FolderRow): number {
+  return direction === "send-only" ? 0 : unsynced.count - specialFiles;
+}
+
+/** The changes of a receive-only folder. They are a problem only for a vault of its volume, which cannot restore them. */
+export function unsentChangesProblem(row: FolderRow): StandingProblem | undefined {
+  const { folder, path, direction, unsynced } = row;
+  if (direction !== "receive-only" || keptBackCount(row) === 0) return undefined;
+  const paths = unsynced.first.slice(0, PATHS_SHOWN_MAX).map((note) => note.path).sort();
+  const more = unsynced.count > paths.length ? ` and ${unsynced.count - paths.length} more` : "";
+  const command = commandOf("folder", "add", folder, path, "--no-receive-only");
+  return {
+    kind: "unsent-changes",
+    text: `this receive-only folder does not send ${paths.join(", ")}${more}. Undo edits with ${
+      commandOf("folder", "revert", folder)
+    } and move new files out, or back up a folder around it, or let it sync both ways`,
+    command,
+    failsSync: true,
+  };
+}
+
 function linkProblem(folder: string, links: NonNullable<FolderRow["linkedFolders"]>): StandingProblem {
-  const shown = links.slice(0, LINKS_SHOWN_MAX);
+  const shown = links.slice(0, PATHS_SHOWN_MAX);
   const names = shown.map(({ path, target }) => `${path} (${target})`).join(", ");
   const more = links.length > shown.length ? ` and ${links.length - shown.length} more` : "";
   const rules = shown.map(({ path }) => `/${escapeGlob(path)}`).join(", ");

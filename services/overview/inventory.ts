@@ -3,6 +3,7 @@
  * any: the absence of complaints proves nothing. See docs/design/status.md.
  */
 import type { VolumeHealth } from "../advice/mod.ts";
+import { keptBackCount } from "../folders/folder_verdict.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import type { Facts } from "./facts.ts";
@@ -49,11 +50,6 @@ export function inventoryOf(facts: Facts, verdicts: Verdicts): Item[] {
 /** The volume that has a synced folder's path. */
 export function volumeOfFolder({ health }: Facts, folder: string): VolumeHealth | undefined {
   return health?.volumes.find(({ folders }) => folders?.includes(folder));
-}
-
-/** The changes in a folder that it does not send to its volume. */
-export function keptBackCount({ direction, unsynced, specialFiles = 0 }: FolderRow): number {
-  return direction === "send-only" ? 0 : unsynced.count - specialFiles;
 }
 
 /** A volume that cannot be measured counts as having data. One that is still arriving has none of its own. */

@@ -93,6 +93,8 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Judgement {
   };
 }
 
+const NAMED_IN_PLURAL: readonly Line["data"][] = ["ignored-files", "unsent-changes"];
+
 function verdictOf(
   level: Level,
   lines: readonly Line[],
@@ -110,7 +112,7 @@ function verdictOf(
     return single.length === 0
       ? verdict
       : `${verdict}${count > single.length ? ". Among them" : ""}: ${namesOf(single)} ${
-        single.length === 1 && single[0].data !== "ignored-files" ? "is" : "are"
+        single.length === 1 && !NAMED_IN_PLURAL.includes(single[0].data) ? "is" : "are"
       } not backed up`;
   }
   // A node that is away may have changes of its own.

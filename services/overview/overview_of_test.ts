@@ -199,7 +199,7 @@ Deno.test("overviewOf: without evidence nothing is backed up, although no part c
   const cases: [Partial<Facts>, RegExp][] = [
     [{ health: undefined }, /no complete backup of \/home\/ada is confirmed$/],
     [synced({ state: "incomplete", problems: one }), /no complete backup of \/home\/ada is confirmed$/],
-    [synced({ direction: "receive-only", unsynced: one }), /no backup of changes in \/home\/ada$/],
+    [synced({ unsynced: one }), /no backup of changes in \/home\/ada$/],
     [{ served: ["/home/ada/excluded"] }, /no backup of \/home\/ada\/excluded$/],
   ];
   for (const [facts, expected] of cases) {
@@ -211,6 +211,18 @@ Deno.test("overviewOf: without evidence nothing is backed up, although no part c
     [unknown.level, ...unknown.items!.map(({ backup }) => backup)],
     ["unknown", "unconfirmed", "unconfirmed"],
   );
+});
+
+Deno.test("overviewOf: the changes in a receive-only folder fail the check only if the folder has a backup", () => {
+  const unsynced = { count: 1, first: [{ path: "draft", reason: "" }] };
+  const changed = (more = {}) => synced({ direction: "receive-only", unsynced, ...more });
+  const alarms = (facts: Partial<Facts>) =>
+    overviewOf({ failures: [], ...facts }).lines.filter(({ level }) => level === "attention");
+  const [line, ...others] = alarms({ ...vault(), ...changed() });
+  assert.deepEqual([line?.name, others], ["changes in /home/ada", []]);
+  assert.match(line.text, /does not send draft.*folder revert/);
+  assert.deepEqual(alarms({ ...vault(), ...changed({ specialFiles: 1 }) }), []);
+  assert.deepEqual(alarms({ ...vault(), ...changed(), vaults: [] }).filter(({ data }) => data), []);
 });
 
 Deno.test("overviewOf: a lost folder and known damage need attention, with a way to mend and to retire each", () => {

@@ -1,11 +1,12 @@
 import type { Finding } from "../../../faces/client/advice/mod.ts";
 import type { FileSample, VolumeHealth } from "../../advice/mod.ts";
+import { keptBackCount, unsentChangesProblem } from "../../folders/folder_verdict.ts";
 import { ignoredByInnerText } from "../../folders/texts/ignored_by_inner_text.ts";
 import { lostFolderCommands } from "../../folders/texts/lost_folder_text.ts";
 import type { FolderRow } from "../../folders/settings.ts";
 import type { Facts } from "../facts.ts";
 import { shownFindings } from "../findings.ts";
-import { keptBackCount, volumeOfFolder } from "../inventory.ts";
+import { volumeOfFolder } from "../inventory.ts";
 import { commandOf } from "../../../lib/text/lux9_command.ts";
 import type { Item, Line } from "../line.ts";
 import type { Verdicts } from "../verdicts.ts";
@@ -14,7 +15,7 @@ const NAMED_MAX = 10;
 
 /**
  * Names the data of the inventory that no vault of this node has. Only a lost folder, files that another folder's rules keep
- * out, and a volume's single copy are alarms, the last unless its finding is muted.
+ * out, a receive-only folder's changes and a volume's single copy are alarms, the last unless its finding is muted.
  */
 export function backupLines(facts: Facts, items: readonly Item[], verdicts: Verdicts): Line[] {
   const { folders = [], unmounted = [] } = facts;
@@ -84,7 +85,7 @@ function volumeLine(volume: VolumeHealth, facts: Facts): Line {
 
 /** The files of a synced folder that its backup lacks, also while other changes are on their way. */
 function exceptionLines(row: FolderRow, facts: Facts, items: readonly Item[], verdicts: Verdicts): Line[] {
-  const { folder, unsynced, direction } = row;
+  const { folder, unsynced } = row;
   const { backup = "none" } = items.find(({ kind, name }) => kind === "folder" && name === folder) ?? {};
   if (backup === "none") return [];
   const volume = volumeOfFolder(facts, folder);
@@ -103,18 +104,23 @@ function exceptionLines(row: FolderRow, facts: Facts, items: readonly Item[], ve
       command: addVaultCommand(volume.name),
     });
   }
-  // A folder that sends also lists the busy files, which are only waiting for their turn.
-  const isKeptBack = direction === "receive-only" || verdicts.folders.get(row)?.state.kind === "synced";
-  if (!nested && isKeptBack && keptBackCount(row) > 0) {
+  if (nested || keptBackCount(row) === 0) return lines;
+  const changes = { kind: "backup", name: `changes in ${folder}`, data: "unsent-changes" } as const;
+  const unsent = unsentChangesProblem(row);
+  if (unsent) {
+    lines.push({
+      ...changes,
+      level: "attention",
+      text: `not backed up: ${unsent.text}`,
+      command: unsent.command,
+    });
+  } else if (verdicts.folders.get(row)?.state.kind === "synced") {
+    // Until then, the folder also lists the busy files, which are only waiting for their turn.
     const paths = unsynced.first.slice(0, NAMED_MAX).map(({ path }) => path);
     lines.push({
-      kind: "backup",
-      name: `changes in ${folder}`,
+      ...changes,
       level: "ok",
-      data: "unsent-changes",
-      text: `not backed up: this ${direction === "both" ? "" : `${direction} `}folder does not send ${
-        sampleText({ count: unsynced.count, paths })
-      }`,
+      text: `not backed up: this folder does not send ${sampleText({ count: unsynced.count, paths })}`,
       command: commandOf("folder", "ls", folder),
     });
   }
