@@ -24,6 +24,7 @@ import {
   lockModeFor,
   reasonToWrite,
 } from "./backup_rules.ts";
+import { FirstScans } from "./first_scan.ts";
 import { ObjectLocks } from "./object_locks.ts";
 import { ReadRefusals } from "./read_refusals.ts";
 import { Schedule } from "./schedule.ts";
@@ -117,8 +118,7 @@ export class Backup {
   #isKeepingUp = false;
   #absence: VaultAbsent["absence"] | undefined;
   #looking: Promise<void> | undefined;
-  /** The scans that a first backup waits for. */
-  readonly #firstScans = new Set<Promise<void>>();
+  readonly #firstScans: FirstScans;
 
   /** `work` is its folder in the home, and `homeSecret` opens vaults without a mesh. */
   constructor(
@@ -130,6 +130,7 @@ export class Backup {
     readonly onStored: () => void,
   ) {
     this.access = new VaultAccess(host, this, homeSecret);
+    this.#firstScans = new FirstScans(host, this, this.#stop.signal);
     this.locks = new ObjectLocks(host.buckets, this, this.#stop.signal);
     this.refusals = new ReadRefusals({
       signal: this.#stop.signal,
@@ -173,7 +174,7 @@ export class Backup {
   /** Updates the vault in the background from now on. */
   start(): void {
     if (!this.host.isLasting) return;
-    if (this.isFirstUpload) this.#holdUpdates(this.#resumeFirstScan());
+    if (this.isFirstUpload) this.#firstScans.hold(this.#resumeFirstScan());
     void this.#schedule.run(
       this.file.place,
       async () => {
@@ -220,16 +221,12 @@ export class Backup {
   async awaitScan(request: Request, signal: AbortSignal): Promise<Gap[]> {
     const gaps = this.host.flush(this.file.volume, signal);
     if (!this.isFirstUpload) return await gaps;
-    const scan = this.#holdUpdates(gaps);
+    const scan = this.#firstScans.hold(gaps);
     if (!await within(SHORT_SCAN_MS, scan.then(() => true))) {
       // The row shows a failure, and the update after the scan tries again.
       this.#run({ ...request, onlyBegins: true, scan }).catch(() => {});
     }
-    const stopped = (await gaps).filter(({ state }) => state !== "incomplete" && state !== "held");
-    const declared = await this.host.declaredFolders(this.file.volume);
-    await this.#keepAwaited((folder) =>
-      stopped.some(({ name }) => name === folder) || !declared.some((one) => one.folder === folder)
-    );
+    await this.#firstScans.ended(await gaps);
     return await gaps;
   }
 
@@ -365,7 +362,7 @@ export class Backup {
   async stop(flushes: boolean): Promise<void> {
     if (
       flushes && this.host.isLasting && this.#lastError === undefined && this.access.mayWrite() &&
-      this.#firstScans.size === 0 && (this.#hasChanges() || this.#isFolderChanged)
+      !this.#firstScans.running() && (this.#hasChanges() || this.#isFolderChanged)
     ) {
       // The run reports its own failure, and the next start stores the changes.
       await within(LAST_MS, this.#run().catch(() => {}));
@@ -525,41 +522,10 @@ export class Backup {
     if ((await this.replica())?.cache.isBounded === false) await this.awaitScan({}, this.#stop.signal);
   }
 
-  /** A restore would take a part of a folder for all of it, so a first scan that was paused or has failed gives no restore point. */
-  async #checkScanned(store: VolumeStore): Promise<void> {
-    // The scan of a volume with a cache limit may itself wait for an update.
-    if (!this.file.awaitedScans || !this.isFirstUpload || store.cache.isBounded) return;
-    const reports = await orAborted(this.host.folderReports(this.file.volume, []), this.#stop.signal);
-    await this.#keepAwaited((folder) => !reports.some(({ root, isScanned }) => root === folder && isScanned));
-    const [folder] = this.file.awaitedScans ?? [];
-    if (folder === undefined) return;
-    const remedy = reports.some(({ root }) => root === folder)
-      ? "see lux9 folder ls. The node continues by itself when the folder does"
-      : "it is not synced now. Repeat lux9 vault add, or end this backup with lux9 vault rm";
-    throw new NineError(
-      "EAGAIN",
-      `The vault has no restore point yet, because ${folder} has not been scanned to its end: ${remedy}`,
-    );
-  }
-
-  async #keepAwaited(isUnscanned: (folder: string) => boolean): Promise<void> {
-    const before = this.file.awaitedScans ?? [];
-    const left = before.filter(isUnscanned);
-    if (left.length < before.length) await this.save({ awaitedScans: left.length > 0 ? left : undefined });
-  }
-
-  /** Keeps updates without a request waiting until a scan has ended, well or not. */
-  #holdUpdates(scan: Promise<unknown>): Promise<void> {
-    const ended: Promise<void> = scan.catch(() => {}).then(() => void this.#firstScans.delete(ended));
-    this.#firstScans.add(ended);
-    return ended;
-  }
-
   /** Without a request, it runs a job only if something has changed, and only after the scan of a first backup. */
   #run(request?: Request, dropped?: AbortSignal): Promise<string[]> {
-    if (request === undefined && this.#firstScans.size > 0) {
-      return Promise.all(this.#firstScans).then(() => this.#run(request, dropped));
-    }
+    const scans = request === undefined ? this.#firstScans.running() : undefined;
+    if (scans) return scans.then(() => this.#run(request, dropped));
     return this.#updating.run(async () => {
       const incidents: string[] = [];
       if (dropped?.aborted) return incidents;
@@ -594,7 +560,7 @@ export class Backup {
     const { signal } = this.#stop;
     const store = await this.#volume();
     await orAborted(this.noteFolders(), signal);
-    if (!request?.onlyBegins) await this.#checkScanned(store);
+    if (!request?.onlyBegins) await this.#firstScans.check(store);
     // The last update was interrupted, or made by an earlier release, and the vault may be away now.
     // Damage in the replica must not keep this update from running, and is reported after it.
     if (!this.#isLackingJudged) await ignoreErrno(["EIO"], this.#judgeLacking(store, { wasAudit: false }));
