@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../9p/mod.ts";
+import { ownAuthor } from "../../state/store/mod.ts";
 import { carry } from "../../state/testing/carry_exchange.ts";
 import { KEEP_ALL, withHomeCutOff, withReleasedHomes } from "../../state/testing/released_homes.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
@@ -75,6 +76,32 @@ Deno.test("a home of the release opens whole: files, links, attributes, conflict
       assert.equal(notes.inode, same.inode);
       assert.deepEqual(await versions(server, notes, store), ["third\n", "second\n", "first\n"]);
       assert.equal(pastText(snapshots(store, OWNED), "then", "gone.txt"), "it was here\n");
+    });
+  });
+});
+
+Deno.test("the homes of the release know which files each of them wrote", async () => {
+  await withReleasedHomes(async (homes) => {
+    const own: Record<string, string[]> = {};
+    for (const name of ["here", "there"] as const) {
+      await withHome(homes[name], async (server, root, store) => {
+        await store.caughtUp();
+        const { index } = store;
+        // The unpacked volume is a copy, and has got a new author.
+        const [original] = String(index.meta("copied")).split(" ");
+        const paths = dump(server, root).map((line) => line.slice(1, line.indexOf(" ")));
+        own[name] = paths.filter((path) => {
+          const row = index.node(walk(server, root, path).inode.ino)!;
+          const author = index.authorOf(row);
+          assert.notEqual(author, ownAuthor(index), path);
+          return author === original;
+        });
+      });
+    }
+    // The merged texts, docs/list.txt and port.ts, belong to neither.
+    assert.deepEqual(own, {
+      here: ["docs/notes.md", "equal.txt", "folder/moved.bin", "new.txt", "picture.bin", "same.md"],
+      there: ["new.txt.conflict-2f6b8d31-589a2764"],
     });
   });
 });

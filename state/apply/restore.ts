@@ -284,7 +284,8 @@ class Restorer {
     const { index } = this.#options;
     if (index.node(ino)?.author === author) return;
     const isRecipe = () => index.namesOf(ino).some(({ name }) => name.endsWith(".fn"));
-    if ((mode & S.IFMT) === S.IFLNK || isRecipe()) index.change(ino)!.author = author;
+    // Without an author in its row, the documents would be asked, which name this replica.
+    if ((mode & S.IFMT) === S.IFLNK || isRecipe()) index.change(ino)!.author = author ?? "";
   }
 
   #attributes({ ino, ...row }: NodeRow, { mode, uid, gid, flags, atime, mtime }: NodeRow): void {

@@ -1,6 +1,6 @@
 import { S } from "../../../9p/mod.ts";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
-import { type NodeRow, ownAuthor } from "../../../state/store/mod.ts";
+import { type IndexReader, type NodeRow, ownAuthor } from "../../../state/store/mod.ts";
 import type { VolumeStore } from "../store.ts";
 import { Dentry } from "../tree/dentry.ts";
 
@@ -22,13 +22,18 @@ export function authorshipOf(store: VolumeStore, node: object): Authorship | und
   const { index } = store;
   const row = node instanceof Dentry ? index.node(node.inode.ino) : (node as { readonly row?: NodeRow }).row;
   const own = ownAuthor(index);
-  if (row?.author !== own) return undefined;
+  if (!row || writerOf(index, row) !== own) return undefined;
   const isLink = (row.mode & S.IFMT) === S.IFLNK;
   if (isLink && !row.target.startsWith("/")) return "own";
   const text = isLink ? row.target : row.content?.toHex();
   if (text === undefined) return undefined;
   const known = firstAuthors.getOrInsertComputed(store, () => new Map());
-  const first = known.getOrInsertComputed(text, () => index.past.firstLike(row).author);
+  const first = known.getOrInsertComputed(text, () => writerOf(index, index.past.firstLike(row)));
   evictOldest(known, REMEMBERED_MAX);
   return first === own ? "own" : "copy";
+}
+
+/** A peer's write through an export has this replica as its author, and the export may be gone by now. */
+function writerOf(index: IndexReader, row: NodeRow): string | undefined {
+  return row.muid.startsWith("node:") ? undefined : index.authorOf(row);
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { S } from "../../../9p/mod.ts";
+import { O, S } from "../../../9p/mod.ts";
 import { call, put, walk } from "../testing/fixture.ts";
 import { type Side, withPair } from "../testing/pair.ts";
 import { authorshipOf } from "./written_here.ts";
@@ -24,6 +24,21 @@ Deno.test("authorshipOf: another replica's link and recipe stay its own, also af
     for (const name of names) await a.server.remove(walk(a.server, a.root, name), call);
     await a.store.restore("then", [], "before", "me");
     assert.deepEqual(own(), ["a.link", "a.fn"]);
+  });
+});
+
+Deno.test("authorshipOf: a peer's write through an export is not this replica's", async () => {
+  await withPair(() => {}, async ({ a }) => {
+    const peer = { ...call, user: { ...call.user, name: "node:beta" } };
+    const what = { mode: S.IFREG | 0o644, uid: peer.user.name };
+    const { node, handle } = await a.server.create(a.root, "theirs.fn", what, O.WRONLY, peer);
+    await a.server.write(node, handle, 0, new TextEncoder().encode("from: /data/a\n"), peer);
+    await a.server.close(node, handle, peer);
+    await a.store.snapshot("settled", "me");
+    put(a.server, a.root, "copy.fn", "from: /data/a\n");
+    await a.store.snapshot("copied", "me");
+    assert.equal(authorshipOf(a.store, node), undefined);
+    assert.equal(authorshipOf(a.store, walk(a.server, a.root, "copy.fn")), "copy");
   });
 });
 
