@@ -107,6 +107,18 @@ interopTest(
         );
       });
 
+      await t.step("a long number keeps its digits, or its use fails", async () => {
+        const parsed = (text: string) => `__import__('lux9_input').Input(b'${text}').json()`;
+        const long = "12345678901234567.89";
+        assert.equal(
+          (await resultOf(parsed(`[${long}, 1800000000000000001, 1e400, 1.10, 0.10000000000000001]`)))
+            .replace(/\s/g, ""),
+          `[${long},1800000000000000001,1E+400,1.1,0.1]`,
+        );
+        assert.match(await resultOf(`${parsed(long)} + 0.5`), /TypeError/);
+        assert.match(await resultOf(`${parsed(long)} == ${long}`), /too short for its digits/);
+      });
+
       await t.step("a returned buffer gives its contents", async () => {
         for (
           const file of [

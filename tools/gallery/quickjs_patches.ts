@@ -74,6 +74,41 @@ static bool re_is_anchored(const uint8_t *pc)
     `    JSValue text_in_base(JSContext *, double, int);
     if (base != 10 && isfinite(d)) return text_in_base(ctx, d, base);
 `,
+  ], [
+    // For runtime/numbers.ts. A reviver would cost a call and a record for every value of the input.
+    "        val = s->token.u.num.val;\n        if (pr) {",
+    `        ;
+        JSValue long_number(JSContext *, const char *, size_t);
+        val = long_number(ctx, (const char *)s->token.ptr, s->buf_ptr - s->token.ptr);
+        if (JS_IsException(val)) goto fail;
+        if (JS_IsUndefined(val))
+`,
+  ], [
+    // This and the next two notice when a script compares a long number of its input with a rounded one.
+    "static int js_compare_bigint(JSContext *ctx,",
+    `static void check_rounded(JSContext *ctx, JSValueConst value, JSValueConst other)
+{
+    void compared_with_rounded(JSContext *, JSValueConst);
+    double rounded = JS_VALUE_GET_FLOAT64(other);
+    if (JS_VALUE_GET_TAG(value) == JS_TAG_BIG_INT) {
+        if (fabs(rounded) >= 0x1p53 && isfinite(rounded) && js_bigint_to_float64(ctx, JS_VALUE_GET_PTR(value)) == rounded)
+            compared_with_rounded(ctx, value);
+    } else if (JS_GetClassID(value) == JS_CLASS_NUMBER) {
+        JSValue held = JS_VALUE_GET_OBJ(value)->u.object_data;
+        if (JS_VALUE_GET_NORM_TAG(held) == JS_TAG_FLOAT64 && JS_VALUE_GET_FLOAT64(held) == rounded)
+            compared_with_rounded(ctx, value);
+    }
+}
+#define CHECK_ROUNDED() \\
+    if (tag1 != tag2 && tag1 == JS_TAG_FLOAT64) check_rounded(ctx, op2, op1); \\
+    else if (tag1 != tag2 && tag2 == JS_TAG_FLOAT64) check_rounded(ctx, op1, op2)
+`,
+  ], [
+    "    if ((tag1 == JS_TAG_SHORT_BIG_INT || tag1 == JS_TAG_INT) &&\n        (tag2 == JS_TAG_SHORT_BIG_INT || tag2 == JS_TAG_INT)) {",
+    "    CHECK_ROUNDED();\n",
+  ], [
+    "    switch(tag1) {\n    case JS_TAG_BOOL:\n        if (tag1 != tag2) {",
+    "    CHECK_ROUNDED();\n",
   ]],
 };
 

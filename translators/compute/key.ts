@@ -4,7 +4,7 @@ import type { Module } from "../library/mod.ts";
 import type { Environment } from "../listing/mod.ts";
 import { readsText } from "../manifest/mod.ts";
 
-/** Everything that a result depends on. It is the cache key and seeds the guest's random generator. */
+/** Everything that a result depends on. It is the cache key, and with the node's secret it seeds the guest's random generator. */
 export interface Identity {
   readonly module: Module;
   readonly argv: readonly string[];
@@ -17,7 +17,7 @@ export interface Identity {
 /** Changed when the same module and inputs may give other bytes: another engine, other WASI. */
 const VERSION = "lux9 result 1";
 /** In its place for a script. Changed when the module js gives other bytes, since a script's hash does not cover it. */
-const SCRIPT_VERSION = `${VERSION}, script 8`;
+const SCRIPT_VERSION = `${VERSION}, script 9`;
 
 /** The key of a result, SHA-256 in hex. Each part goes in with its length, so that no two lists have one text. */
 export function keyOf({ module, argv, inputs, env }: Identity): string {

@@ -34,11 +34,11 @@
  */
 import { createHash } from "node:crypto";
 import { isAbsolute, join, normalize } from "node:path";
-import { LineCounter, parseDocument } from "yaml";
+import { LineCounter, parseDocument, visit } from "yaml";
 import { z } from "zod";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Environment } from "../listing/mod.ts";
-import type { Manifest } from "../manifest/mod.ts";
+import { isLongNumber, type Manifest } from "../manifest/mod.ts";
 import { difference } from "./difference.ts";
 import { checkLaws } from "./golden_laws.ts";
 import { runTreeCase, treeText } from "./golden_tree.ts";
@@ -159,6 +159,11 @@ export async function loadCases(folder: string): Promise<readonly Case[]> {
     );
     throw new NineError("EINVAL", problems.join("\n"));
   }
+  visit(document, {
+    Scalar(_, scalar) {
+      if (typeof scalar.value === "number" && isLongNumber(scalar.source ?? "")) scalar.value = scalar.source;
+    },
+  });
   const result = schema.safeParse(document.toJS({ maxAliasCount: 100 }) ?? []);
   if (!result.success) {
     const problems = result.error.issues.map(({ path: [i, ...rest], message }) =>

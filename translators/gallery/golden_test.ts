@@ -36,6 +36,11 @@ Deno.test("loadCases reads text, base64 and files", async () => {
   deepEqual([third.input, third.output, third.fails, third.message], [text("content"), undefined, true, "m"]);
 });
 
+Deno.test("loadCases keeps the digits of a long parameter", async () => {
+  const [one] = await load("- {name: a, with: {id: 180000000000000001}, input: x, output: y}\n");
+  deepEqual(argumentsOf([{ name: "id" }], one.with), ["id=180000000000000001"]);
+});
+
 Deno.test("loadCases refuses a table that could not fail, or that leads out of the folder", async () => {
   const wrong = [
     "",

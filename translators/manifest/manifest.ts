@@ -2,6 +2,7 @@ import { z } from "zod";
 import { parseDuration, parseSize } from "../../lib/amounts.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { sizeSchema, timeSchema } from "./amounts.ts";
+import { isLongNumber } from "./long_number.ts";
 import { NAME } from "./name.ts";
 
 const MANIFEST_CHARS_MAX = 64 * 1024;
@@ -115,11 +116,14 @@ export interface Manifest extends Omit<z.infer<typeof manifestSchema>, "limits">
 /** Reads a `manifest.yaml`; EINVAL with file, line and column of each thing that is wrong. */
 export function parseManifest(source: string | Uint8Array, file = "manifest.yaml"): Manifest {
   const { value, written } = checkedYaml(manifestSchema, source, file, MANIFEST_CHARS_MAX);
-  // YAML reads `1.10` as a number, which a text parameter must get as it was typed.
+  // YAML reads `1.10` as a number, which a text parameter must get as it was typed. It also rounds long numbers.
   for (const [i, one] of value.parameters.entries()) {
-    if (one.type !== "string") continue;
-    if (one.default !== undefined) one.default = written(["parameters", i, "default"]) ?? one.default;
-    one.values &&= one.values.map((allowed, j) => written(["parameters", i, "values", j]) ?? allowed);
+    const typed = (...path: (string | number)[]) => {
+      const text = written(["parameters", i, ...path]);
+      return one.type === "string" || isLongNumber(text ?? "") ? text : undefined;
+    };
+    if (one.default !== undefined) one.default = typed("default") ?? one.default;
+    one.values &&= one.values.map((allowed, j) => typed("values", j) ?? allowed);
   }
   const { fuel, memory, time, output } = value.limits;
   return {

@@ -71,3 +71,10 @@ Deno.test("manifestJsonSchema describes what parseManifest takes", () => {
   deepStrictEqual(schema.required, ["name"]);
   ok("capabilities" in schema.properties);
 });
+
+Deno.test("parseManifest: a long default or allowed value keeps its digits", () => {
+  const { parameters: [id] } = parseManifest(
+    "name: a\nparameters: [{name: id, type: integer, default: 180000000000000001, values: [0x10, 180000000000000001]}]",
+  );
+  deepStrictEqual([id.default, id.values], ["180000000000000001", [16, "180000000000000001"]]);
+});

@@ -14,5 +14,6 @@ export {
   readsText,
 } from "./manifest.ts";
 export { joinClock } from "./clock_key.ts";
+export { isLongNumber } from "./long_number.ts";
 export { NAME } from "./name.ts";
 export { runLimits } from "./run_limits.ts";

@@ -162,3 +162,62 @@
   }
   input: ""
   output: "400000\n"
+
+- name: long numbers keep their digits, and floats stay numbers
+  with: { code: "json.filter((row) => row.open).values()" }
+  input: |
+    [{"open": true, "id": 1800000000000000001, "low": -9007199254740993, "sum": 12345678901234567.89, "far": [1e400, 1e-400]},
+     {"open": false}, {"open": true, "text": "1800000000000000001", "floats": [0.1, 1.10, 1e-007, 0.10000000000000001]}]
+  output: |
+    {"open":true,"id":1800000000000000001,"low":-9007199254740993,"sum":12345678901234567.89,"far":[1e400,1e-400]}
+    {"open":true,"text":"1800000000000000001","floats":[0.1,1.1,1e-7,0.1]}
+  quiet: true
+
+- name: only a number that would lose digits has another type
+  with: { code: "json.map((value) => typeof value).join()" }
+  input: "[9007199254740991, 9007199254740992, 0.30000000000000004, -73.985129999999998, 1.500000000000000000000, 0e999, 5e-324, 99999999999999.99]"
+  output: number,bigint,number,number,number,number,number,object
+
+- name: long numbers can be copied, compared and written by the script
+  with:
+    code: |
+      console.log(json, json[2]);
+      [JSON.stringify(structuredClone(json)), new Set(json).size, json[0] === 1800000000000000001n, json[0] > 5, `${json[2]}`, parseFloat(json[2])].join(" ")
+  input: "[1800000000000000001, 1800000000000000002, 0.12345678901234567891, 1.2345678901234567891e-1]"
+  output: "[1800000000000000001,1800000000000000002,0.12345678901234567891,0.12345678901234567891] 0.12345678901234567891\n\
+    [1800000000000000001,1800000000000000002,0.12345678901234567891,0.12345678901234567891] 3 true true 0.12345678901234567891 0.12345678901234568"
+
+- name: JSON.parse rounds as in Node
+  with: { code: "[json, JSON.parse(input)].join()" }
+  input: "1800000000000000001"
+  output: 1800000000000000001,1800000000000000000
+
+- name: a long integer does not mix with numbers
+  with: { code: "json + 1" }
+  input: "1800000000000000001"
+  fails: true
+  message: round it with Number(value)
+
+- name: arithmetic with a long decimal fails
+  with: { code: "json + 1" }
+  input: "12345678901234567.89"
+  fails: true
+  message: 12345678901234567.89 has more digits than a number holds
+
+- name: a long integer is not compared with a rounded literal
+  with: { code: "json.filter((id) => id === 1800000000000000001)" }
+  input: "[1800000000000000001]"
+  fails: true
+  message: write the number as 1800000000000000001n
+
+- name: nor is it ordered by one
+  with: { code: "json.filter((id) => 1800000000000000002 > id)" }
+  input: "[1800000000000000001]"
+  fails: true
+  message: write the number as 1800000000000000001n
+
+- name: a long decimal is not compared with a rounded literal
+  with: { code: "json.includes(0.12345678901234567891)" }
+  input: "[0.12345678901234567891]"
+  fails: true
+  message: compare String(value)

@@ -267,6 +267,49 @@ void record_missing_global(JSContext *context, JSAtom name, bool throws) {
   JS_DefinePropertyValue(context, missed, name, JS_NewBool(context, throws), JS_PROP_C_W_E);
 }
 
+static JSValue number_of = JS_UNDEFINED, refusal_of_comparison = JS_UNDEFINED;
+
+HOST(parseJson) {
+  size_t size;
+  const char *text = JS_ToCStringLen(context, &size, args[0]);
+  if (!text) return JS_EXCEPTION;
+  number_of = args[1];
+  JSValue value = JS_ParseJSON(context, text, size, "<input>");
+  number_of = JS_UNDEFINED;
+  JS_FreeCString(context, text);
+  return value;
+}
+
+// Undefined where the parser's own value will do. A double holds any 15 digits, with an exponent below 100.
+JSValue long_number(JSContext *context, const char *text, size_t size) {
+  if (JS_IsUndefined(number_of)) return JS_UNDEFINED;
+  bool is_short = size <= 15;
+  for (size_t at = 0; is_short && at + 3 < size; at++) {
+    if (text[at] == 'e' || text[at] == 'E') is_short = at + 4 == size && (text[at + 1] == '-' || text[at + 1] == '+');
+  }
+  if (is_short) return JS_UNDEFINED;
+  JSValue string = JS_NewStringLen(context, text, size);
+  if (JS_IsException(string)) return string;
+  JSValue value = JS_Call(context, number_of, JS_UNDEFINED, 1, &string);
+  JS_FreeValue(context, string);
+  return value;
+}
+
+HOST(watchComparisons) {
+  refusal_of_comparison = JS_DupValue(context, args[0]);
+  return JS_UNDEFINED;
+}
+
+// A comparison cannot throw, so this ends the run.
+void compared_with_rounded(JSContext *context, JSValueConst value) {
+  if (JS_IsUndefined(refusal_of_comparison)) return;
+  JSValue refusal = JS_Call(context, refusal_of_comparison, JS_UNDEFINED, 1, &value);
+  if (JS_IsUndefined(refusal)) return;
+  const char *text = JS_ToCString(context, refusal);
+  if (text) write(2, text, strlen(text));
+  _Exit(1);
+}
+
 // A finite number with the digits that V8 gives it. V8 computes them in doubles, so each rounding here must stay as it is.
 // Adapted from V8's DoubleToRadixCString, whose licence is in NOTICE.
 JSValue text_in_base(JSContext *context, double value, int base) {
@@ -306,7 +349,7 @@ static const JSCFunctionListEntry FUNCTIONS[] = {
     ROW(read, 3),     ROW(write, 2),       ROW(open, 1),    ROW(close, 1),  ROW(size, 1),   ROW(list, 1),
     ROW(args, 0),     ROW(environment, 0), ROW(decode, 1),  ROW(encode, 1), ROW(random, 1), ROW(check, 2),
     ROW(evaluate, 2), ROW(load, 2),        ROW(runJobs, 0), ROW(exit, 1),   ROW(listen, 3), ROW(library, 1),
-    ROW(skip, 1),     ROW(lastMatch, 0), ROW(decodeLegacy, 2),
+    ROW(skip, 1),     ROW(lastMatch, 0), ROW(decodeLegacy, 2), ROW(parseJson, 2), ROW(watchComparisons, 1),
 };
 
 // Returns, if all went well. Else it says why: the runtime is broken, or there is no memory to report an error with.

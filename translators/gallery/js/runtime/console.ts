@@ -40,7 +40,7 @@ export function shown(value: unknown): string {
   try {
     return JSON.stringify(value, withCollections);
   } catch {
-    // It has a cycle or a bigint.
+    // It has a cycle.
     return Object.prototype.toString.call(value);
   }
 }

@@ -1,5 +1,6 @@
 import { shown } from "./console.ts";
 import { INTL_ADVICE } from "./missing.ts";
+import { adviceOnNumbers } from "./numbers.ts";
 
 /** The place in the user's source of a place in the code that runs; undefined if it is in no source. */
 export type Locate = (line: number, column: number) => string | undefined;
@@ -30,6 +31,7 @@ export function errorText(thrown: unknown, locate: Locate, code: string): string
       ? [`at ${excerpt(code, +frames[0][1], +frames[0][2])}`]
       : [],
     ...adviceFor(message, places[0]),
+    ...adviceOnNumbers(message),
     ...first === places[0] ? [] : [`in ${places[0]}`],
     ...callers.length === 0 ? [] : [`called from ${callers.slice(0, CALLERS_MAX).join(", ")}`],
   ];

@@ -20,6 +20,10 @@ interface Host {
   /** The text must have no lone surrogate. */
   encode(text: string): Uint8Array<ArrayBuffer>;
   random(into: Uint8Array): void;
+  /** Like `JSON.parse`, but `numberOf` makes the value of each number that is long enough to be rounded. */
+  parseJson(text: string, numberOf: (text: string) => unknown): unknown;
+  /** From now on, `refusal` is asked when a bigint or a `Number` is compared with the number that it rounds to. A text fails the run. */
+  watchComparisons(refusal: (value: unknown) => string | undefined): void;
   /** Throws the syntax error of a script. */
   check(code: string, name: string): void;
   /** Runs a script, which may use `await`, and gives the value of its last statement. */

@@ -1,5 +1,6 @@
 import { decode, joined } from "./encoding.ts";
 import { host, STDERR, STDIN, variable } from "./host.ts";
+import { parseJson } from "./numbers.ts";
 import { flushWhole } from "./output.ts";
 
 const CHUNK_BYTES = 64 * 1024;
@@ -115,7 +116,7 @@ export class Input {
   }
 
   json(): unknown {
-    return JSON.parse(this.text());
+    return parseJson(this.text());
   }
 
   read(offset: number, length: number): Uint8Array {

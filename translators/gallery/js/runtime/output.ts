@@ -1,5 +1,6 @@
 import { bytesOf } from "./encoding.ts";
 import { host, STDOUT } from "./host.ts";
+import { withDigits } from "./numbers.ts";
 import { Blob } from "./web/blob.ts";
 import { Response } from "./web/messages.ts";
 
@@ -58,12 +59,12 @@ function pieceOf(value: unknown, indent: number): string | Uint8Array {
   return `${json}\n`;
 }
 
-/** JSON would have `{}` for each. */
+/** JSON would have `{}` for each collection, and refuse a bigint. */
 export function withCollections(_: string, value: unknown): unknown {
   if (value instanceof Map) return Object.fromEntries(value);
   const tag = typeof value === "object" && value && Reflect.get(value, Symbol.toStringTag);
   if (tag && OPAQUE.includes(tag)) {
     throw new TypeError(`A ${tag} has no form in JSON: convert it to text or data`);
   }
-  return value instanceof Set ? [...value] : value;
+  return value instanceof Set ? [...value] : withDigits(value);
 }

@@ -3,10 +3,11 @@ import { CODE, type Locate } from "./error_text.ts";
 import { host, STDERR, variable } from "./host.ts";
 import type { Input } from "./input.ts";
 import { reportCaught } from "./missing.ts";
+import { numberOf } from "./numbers.ts";
 import { print, printResult } from "./output.ts";
 import { runPreparations } from "./preparations.ts";
 
-type Values = Record<string, string | number | boolean>;
+type Values = Record<string, string | boolean | ReturnType<typeof numberOf>>;
 
 /** In the JSON of the source locations, the lines come after the files. */
 const LINES = ',"lines":[';
@@ -96,7 +97,7 @@ export class Script {
       const [name, text] = [arg.slice(0, sign), arg.slice(sign + 1)];
       if (Object.hasOwn(values, name)) throw new TypeError(`The argument ${name} was given twice`);
       const type = this.#types[name];
-      values[name] = type === "boolean" ? text === "true" : type === "number" ? Number(text) : text;
+      values[name] = type === "boolean" ? text === "true" : type === "number" ? numberOf(text) : text;
     }
     return values;
   }

@@ -11,6 +11,7 @@ import os
 import pathlib
 import sys
 
+from lux9_numbers import parse_json
 from wit_world.imports import packed
 
 USING = "/using"
@@ -69,7 +70,7 @@ class Input:
         return "".join([text.removesuffix("\n") + "\n" for text in texts[:-1]] + texts[-1:])
 
     def json(self):
-        return json.loads(self.text())
+        return parse_json(self.text())
 
     def lines(self):
         return Lines(self._lines_with_ends())

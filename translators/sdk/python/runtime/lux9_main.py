@@ -25,13 +25,14 @@ import lux9_libc
 import lux9_library
 from lux9_imports import SCRIPT
 from lux9_input import USING, run_preparation, standard_input
+from lux9_numbers import number_of
 from lux9_output import BUFFER_BYTES, NotJson, write_result
 
 OBJECTS_BETWEEN_COLLECTIONS = 50_000
 FRAMES_MAX = 4
 # With its places, a message must fit the 16 KiB that the node keeps of a run's standard error.
 ERROR_BYTES_MAX = 15000
-PARSERS = {"string": str, "integer": int, "number": float, "boolean": lambda text: text == "true"}
+PARSERS = {"string": str, "integer": int, "number": number_of, "boolean": lambda text: text == "true"}
 
 
 class Run:

@@ -2,9 +2,10 @@
 
 import collections.abc
 import io
-import json
 import os
 import sys
+
+from lux9_numbers import json_text
 
 BUFFER_BYTES = 64 * 1024
 
@@ -30,7 +31,7 @@ def bytes_of(piece, indent):
     if is_file(piece):
         return bytes_of(contents_of(piece), indent)
     try:
-        return json.dumps(piece, indent=indent, ensure_ascii=False, allow_nan=False, default=refuse).encode() + b"\n"
+        return json_text(piece, indent, refuse).encode() + b"\n"
     except (TypeError, ValueError) as error:
         raise NotJson(f"The result cannot be written as JSON: {error}") from None
 

@@ -1,3 +1,4 @@
+import { LongDecimal } from "../numbers.ts";
 import { Blob, File } from "./blob.ts";
 
 const ERRORS = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
@@ -19,6 +20,7 @@ export function clone(value: unknown, options?: { transfer?: Iterable<ArrayBuffe
 function copyOf(value: unknown, copies: Map<object, unknown>): unknown {
   if (typeof value === "function" || typeof value === "symbol") throw refusal(typeof value);
   if (typeof value !== "object" || value === null || value instanceof SharedArrayBuffer) return value;
+  if (value instanceof LongDecimal) return value;
   if (copies.has(value)) return copies.get(value);
   const tag = Reflect.get(value, Symbol.toStringTag);
   if (tag && OPAQUE.test(tag)) throw refusal(tag);

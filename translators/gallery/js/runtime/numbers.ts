@@ -1,0 +1,107 @@
+/** The numbers that Lux9 parses for a script. Each keeps its digits, or its use fails, since a rounded one gives wrong results in silence. */
+import { host } from "./host.ts";
+
+const { rawJSON } = JSON as unknown as { rawJSON(text: string): object };
+const INTEGER = /^-?\d+$/;
+const PARTS = /^-?(\d+)\.?(\d*)(?:e([-+]?\d+))?$/i;
+/** Of `toPrecision`. */
+const PRECISION_MAX = 100;
+
+/** By their values, so that `===`, `Set` and `Map` treat equal ones as equal. */
+const decimals = new Map<string, LongDecimal>();
+let hasLongNumbers = false;
+
+export function parseJson(text: string): unknown {
+  return host.parseJson(text, numberOf);
+}
+
+/** The value of a number in JSON's spelling. */
+export function numberOf(text: string): number | bigint | LongDecimal {
+  const number = Number(text);
+  const isInteger = INTEGER.test(text);
+  if (isInteger ? Number.isSafeInteger(number) : isSpellingOf(number, text)) return number;
+  if (!hasLongNumbers) expectLongNumbers();
+  if (isInteger) return BigInt(text);
+  const { digits, exponent } = partsOf(text);
+  const key = `${text.startsWith("-") ? "-" : ""}${digits}e${exponent}`;
+  if (!decimals.has(key)) decimals.set(key, new LongDecimal(text));
+  return decimals.get(key)!;
+}
+
+/** A decimal that a `number` cannot hold. It extends `Number` so that packages ask for its value, instead of taking it for `{}`. */
+export class LongDecimal extends Number {
+  readonly #text: string;
+
+  constructor(text: string) {
+    super(text);
+    // A parameter may have leading zeros, which JSON forbids.
+    this.#text = text.replace(/^(-?)0+(?=\d)/, "$1");
+  }
+
+  override valueOf(): never {
+    throw new RangeError(
+      `${this.#text} has more digits than a number holds: use parseFloat(value) to round it, or String(value) for its digits`,
+    );
+  }
+
+  override toString(): string {
+    return this.#text;
+  }
+
+  toJSON(): object {
+    return rawJSON(this.#text);
+  }
+}
+
+/** For a replacer of `JSON.stringify`, which refuses a bigint. */
+export function withDigits(value: unknown): unknown {
+  return typeof value === "bigint" ? rawJSON(`${value}`) : value;
+}
+
+/** QuickJS's own errors do not say where a bigint has come from. */
+export function adviceOnNumbers(message: string): string[] {
+  return hasLongNumbers && /bigint/i.test(message)
+    ? ["an integer beyond 2^53 is a bigint: calculate with BigInt(value), or round it with Number(value)"]
+    : [];
+}
+
+/** Many programs print a float with more digits than it needs, such as 0.1 as 0.10000000000000001. That is still this float. */
+function isSpellingOf(number: number, text: string): boolean {
+  const shortest = String(number);
+  if (shortest === text || !PARTS.test(text)) return true;
+  const { digits, exponent } = partsOf(text);
+  if (digits === "") return true;
+  if (!Number.isFinite(number) || digits.length > PRECISION_MAX) return false;
+  return [shortest, number.toPrecision(digits.length)].map(partsOf)
+    .some((printed) => printed.digits === digits && printed.exponent === exponent);
+}
+
+/** The significant digits, and the power of ten that makes 0.DIGITS the number's size. */
+function partsOf(text: string): { digits: string; exponent: number } {
+  const [, whole, fraction, power = "0"] = PARTS.exec(text)!;
+  const digits = (whole + fraction).replace(/^0+/, "");
+  let end = digits.length;
+  while (digits[end - 1] === "0") end--;
+  return { digits: digits.slice(0, end), exponent: Number(power) + digits.length - fraction.length };
+}
+
+/** Until the first long number, the language is as in Node. */
+function expectLongNumbers(): void {
+  hasLongNumbers = true;
+  // The script's own JSON.stringify must be able to write the data that it was given.
+  if (!Object.hasOwn(BigInt.prototype, "toJSON")) {
+    Object.defineProperty(BigInt.prototype, "toJSON", {
+      value(this: bigint): unknown {
+        return Number.isSafeInteger(Number(this)) ? this : withDigits(this);
+      },
+      writable: true,
+      configurable: true,
+    });
+  }
+  // In `row.id === 1800000000000000001` the literal is rounded, so no row would match.
+  host.watchComparisons((value) => {
+    if (typeof value !== "bigint" && !(value instanceof LongDecimal)) return undefined;
+    const exact = typeof value === "bigint" ? `write the number as ${value}n` : "compare String(value)";
+    return `${value} is compared with a number that is too short for its digits: ${exact}\n`;
+  });
+}
