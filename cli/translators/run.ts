@@ -10,7 +10,7 @@ import { asUsage, Exit } from "../base/exit.ts";
 import { homeOf, USUAL_HOME } from "../base/home.ts";
 import { note, SIGPIPE_EXIT, visible } from "../base/output.ts";
 import { standardOutput } from "../base/output_streams.ts";
-import { localEngine } from "./modules/engine.ts";
+import { localEngine, seedSecretOf } from "./modules/engine.ts";
 import { runFolder } from "./modules/run_folder.ts";
 import { readFurther } from "./modules/further_inputs.ts";
 import { checkNext } from "./modules/growing_file.ts";
@@ -76,7 +76,7 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
   const timeMs = timeOf(options.time);
   const stages = asUsage(() => parsePipeline(pipeline, { paths: true }));
   const further = await readFurther(Object.fromEntries((options.using ?? []).map(keyAndPath)));
-  await using engine = localEngine(home, stages.length);
+  await using engine = localEngine(home, stages.length, seedSecretOf(home));
   const steps = await stepsOf(stages, home, engine);
   using input = await openInput(file);
   // The progress line would overwrite the user's typing.

@@ -137,9 +137,13 @@ export class Computing {
   }
 
   async #load(): Promise<WasmEngine> {
-    const { WasmEngine } = await import("../../translators/engine/mod.ts");
+    const { SeedSecret, WasmEngine } = await import("../../translators/engine/mod.ts");
     const { home, terms } = this.options;
-    return this.#engine ??= new WasmEngine({ folder: join(home, "cache", "compiled"), terms });
+    return this.#engine ??= new WasmEngine({
+      folder: join(home, "cache", "compiled"),
+      terms,
+      seedSecret: new SeedSecret(home),
+    });
   }
 
   async module(name: string): Promise<Module> {

@@ -21,7 +21,7 @@ export const translators = declareService({
   needs: { volumes, log, refused, scheduler, containment },
   paths: { translators: DESCRIPTION, x: { kind: "blocking", isReserved: true, isView: true } },
   keys: { computed: SETTINGS },
-  home: ["translators", "cache", "grants.json"],
+  home: ["translators", "cache", "grants.json", "random.key"],
   async start(node, { volumes: { placesOf }, log, refused, scheduler, containment }) {
     const { home, namespace, owned, call, servers, paths } = node;
     const modules = modulesFolder(home);

@@ -133,7 +133,7 @@ const READS_AND_CHANCE = CHANCE.replace(
     (drop (call $read (i32.const 0) (i32.const 0) (i32.const 1) (i32.const 24)))`,
 );
 
-test("chance and the clock follow from module, input and arguments alone", async () => {
+test("chance and the clock follow from module, input, arguments and node alone", async () => {
   await using node = await computingNode([], {
     prepare: (home) => put(home, "chance", wasmOfText(CHANCE), "clock: fixed"),
   });
@@ -146,6 +146,11 @@ test("chance and the clock follow from module, input and arguments alone", async
   deepStrictEqual(await read("/x/chance/data/b"), a);
   notDeepStrictEqual(await read("/x/chance/data/c"), a);
   notDeepStrictEqual(await read("/x/chance:1/data/a"), a);
+  await using stranger = await computingNode([], {
+    prepare: (home) => put(home, "chance", wasmOfText(CHANCE), "clock: fixed"),
+  });
+  await stranger.tree.writeFile("/data/a", "same");
+  notDeepStrictEqual(await stranger.tree.readFile("/x/chance/data/a"), a);
   const clock = new DataView(a.buffer, a.byteOffset);
   // The time of day is one moment; the monotonic clock goes on.
   strictEqual(clock.getBigUint64(48, true) > clock.getBigUint64(40, true), true);

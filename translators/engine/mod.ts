@@ -4,6 +4,7 @@
  * @module
  */
 export { WasmEngine } from "./wasm_engine.ts";
+export { SeedSecret } from "./seed_secret.ts";
 export { failedResult, failure } from "./failure.ts";
 export { findLibrary, WASMTIME_VERSION } from "../wasmtime/mod.ts";
 export type {

@@ -27,6 +27,7 @@ import { Scripts } from "./modules/scripts.ts";
 import { GALLERY, galleryFolder } from "../gallery/mod.ts";
 import type { CallerTerms, Limits, ModuleSource, RunFailure, RunRequest, RunResult } from "./run.ts";
 import { type Capacity, capacityOf } from "./capacity.ts";
+import type { SeedSecret } from "./seed_secret.ts";
 import type { CompilerOptions } from "./modules/compiler.ts";
 
 export interface WasmEngineOptions
@@ -43,6 +44,8 @@ export interface WasmEngineOptions
   readonly queueMax?: number;
   /** Without them, all callers are equal and unlimited. */
   readonly terms?: CallerTerms;
+  /** Without it, the same request draws the same random bytes everywhere, as a test case must. */
+  readonly seedSecret?: SeedSecret;
   /** The Workers' program; another one is for tests. */
   readonly workerProgram?: URL;
   /** Whether a module may run in a Worker of this process. All others run in confined processes. By default, the gallery but js. */
@@ -112,7 +115,7 @@ export class WasmEngine {
 
   /** One run. Whatever goes wrong is a failure in the result; it never rejects. */
   async run(request: RunRequest): Promise<RunResult> {
-    const result = await this.#run(request);
+    const result = await this.#run(this.#options.seedSecret?.keyed(request) ?? request);
     this.#runs++;
     if (result.failure) this.#failures++;
     return result;

@@ -2,7 +2,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { statIfThere } from "../../../os/mod.ts";
-import { WasmEngine } from "../../../translators/engine/mod.ts";
+import { SeedSecret, WasmEngine } from "../../../translators/engine/mod.ts";
 import { note } from "../../base/output.ts";
 import { progress } from "../../base/terminal/mod.ts";
 
@@ -10,14 +10,23 @@ import { progress } from "../../base/terminal/mod.ts";
 const ANNOUNCED_BYTES_MIN = 8 * 1024 * 1024;
 
 /** An engine of this process, with the compiled modules that it and the home's node share. */
-export function localEngine(home: string, workersMax = 1): WasmEngine {
-  return new WasmEngine({ folder: join(cacheFor(home), "compiled"), workersMax, onCompile: showCompiling });
+export function localEngine(home: string, workersMax = 1, seedSecret?: SeedSecret): WasmEngine {
+  const folder = join(cacheFor(home), "compiled");
+  return new WasmEngine({ folder, workersMax, seedSecret, onCompile: showCompiling });
 }
 
-/** Under sudo, root's files in another user's home would lock that user's node out of its own cache. */
+/** The secret with which the home's node draws random bytes. In another user's home, it is a new one. */
+export function seedSecretOf(home: string): SeedSecret {
+  return new SeedSecret(isOwn(home) ? home : undefined);
+}
+
+/** Under sudo, root's files in another user's home would lock that user's node out of them. */
+function isOwn(home: string): boolean {
+  return (statIfThere(home)?.uid ?? Deno.uid()) === Deno.uid();
+}
+
 function cacheFor(home: string): string {
-  const owner = statIfThere(home)?.uid ?? Deno.uid();
-  if (owner === Deno.uid()) return join(home, "cache");
+  if (isOwn(home)) return join(home, "cache");
   return join(Deno.env.get("XDG_CACHE_HOME") || join(homedir(), ".cache"), "lux9");
 }
 

@@ -7,6 +7,7 @@ import { NineError } from "../../../os/mod.ts";
 import type { Question } from "../job_messages.ts";
 import type { Origin } from "../peers.ts";
 import { labelsOf } from "../runs/labels.ts";
+import { needsSeed } from "../runs/needs_seed.ts";
 
 /** A pipeline over inputs that other nodes may hold. */
 export class Job implements Origin {
@@ -73,8 +74,18 @@ export function mayTravel(steps: readonly Step[]): boolean {
   return steps.every(({ module, argv }) => module.grants.length === 0 && !hasSecret(argv, module.manifest));
 }
 
-/** Equal on two nodes if the pipeline gives the same result, or the same failure, on both. */
+/**
+ * Equal on two nodes if the pipeline gives the same result, or the same failure, on both, apart from its random bytes. A node of 0.7.0
+ * draws those without a secret, so it must decline the modules that may show them.
+ */
 export function fingerprintOf(steps: readonly Step[]): string {
+  const unkeyed = unkeyedFingerprintOf(steps);
+  const mayShowRandom = steps.some(({ module, argv }) => needsSeed(module, argv));
+  return mayShowRandom ? hashOfParts([unkeyed, "secret seed"]) : unkeyed;
+}
+
+/** The fingerprint in a job from a node of 0.7.0. */
+export function unkeyedFingerprintOf(steps: readonly Step[]): string {
   return hashOfParts(steps.flatMap(({ module, argv, env }) => {
     const { fuel, memory, output } = module.manifest.limits;
     // With two inputs, the key also covers how they are joined.

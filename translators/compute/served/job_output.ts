@@ -9,7 +9,7 @@ import type { Outputs } from "../outputs.ts";
 import { pathOf } from "../search/input_locations.ts";
 import { stepsOf } from "../runs/steps.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
-import { fingerprintOf, mayTravel } from "../remote/job.ts";
+import { fingerprintOf, mayTravel, unkeyedFingerprintOf } from "../remote/job.ts";
 import { type Address, INPUT, type ReceivedQuestion } from "../job_messages.ts";
 
 /** The result that another node asks for. It fails unless this node has the very modules and inputs. */
@@ -40,7 +40,8 @@ export class JobOutput extends Output {
     const { compute } = this.outputs.options;
     const { stages, fingerprint, labels } = this.question;
     const steps = await stepsOf(compute.library, stages, labels);
-    if (fingerprintOf(steps) !== fingerprint || !mayTravel(steps)) {
+    const isSame = fingerprint === fingerprintOf(steps) || fingerprint === unkeyedFingerprintOf(steps);
+    if (!isSame || !mayTravel(steps)) {
       const own = steps.map(({ report }) =>
         `${report.name} ${report.version} (${report.module.slice(0, 12)})`
       );
