@@ -2,7 +2,7 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { openSqlite } from "../../lib/sqlite.ts";
 import { NineError } from "../../os/mod.ts";
 import { ChangeReader, type Span } from "./history/change_reader.ts";
-import { contentsAuthor } from "./history/contents_author.ts";
+import { contentsAuthor } from "./contents_author.ts";
 import { type RecordAuthor, recordAuthors } from "./history/record_authors.ts";
 import { type RecordTransaction, transactionsOf } from "./history/transactions_of.ts";
 import { SHORTENED, type Shortened, shortenedOf } from "./history/shortened_history.ts";

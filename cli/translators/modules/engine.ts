@@ -10,9 +10,9 @@ import { progress } from "../../base/terminal/mod.ts";
 const ANNOUNCED_BYTES_MIN = 8 * 1024 * 1024;
 
 /** An engine of this process, with the compiled modules that it and the home's node share. */
-export function localEngine(home: string, workersMax = 1, seedSecret?: SeedSecret): WasmEngine {
+export function localEngine(home: string, workersMax?: number, seedSecret?: SeedSecret): WasmEngine {
   const folder = join(cacheFor(home), "compiled");
-  return new WasmEngine({ folder, workersMax, seedSecret, onCompile: showCompiling });
+  return new WasmEngine({ folder, workersMax: workersMax ?? 1, seedSecret, onCompile: showCompiling });
 }
 
 /** The secret with which the home's node draws random bytes. In another user's home, it is a new one. */

@@ -1,10 +1,10 @@
 import type { DatabaseSync } from "node:sqlite";
-import type { NodeId } from "../../tree/mod.ts";
-import { unpackTreeNode } from "../documents/tree_rows.ts";
-import { type NodeRow, unpackNode } from "../node_row.ts";
-import { metaOf } from "../queries.ts";
-import { recordAuthors } from "./record_authors.ts";
-import { KEPT, unpackKept } from "./retained_history.ts";
+import type { NodeId } from "../tree/mod.ts";
+import { unpackTreeNode } from "./documents/tree_rows.ts";
+import { type NodeRow, unpackNode } from "./node_row.ts";
+import { metaOf } from "./queries.ts";
+import { recordAuthors } from "./history/record_authors.ts";
+import { KEPT, unpackKept } from "./history/retained_history.ts";
 
 const PRESENT =
   "SELECT id, node.data AS row, tree_node.data AS tree FROM node JOIN tree_node USING (id) WHERE ino = ?";
