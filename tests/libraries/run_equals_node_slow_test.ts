@@ -60,7 +60,8 @@ interopTest(
       if (fail) throw new Error("first " + "middle ".repeat(2000) + "last");
       if (input.text() === "name") return input.name;
       const parts = input.using("parts").files().map((file) => file.name + file.text());
-      return [input.using("layout").text(), ...parts, input.text(), Math.random()].join();
+      const chance = input.text() === "plain" ? "" : Math.random();
+      return [input.using("layout").text(), ...parts, input.text(), chance].join();
     }`,
     );
     await mustRun(LAUNCHER, ["--home", home, "translator", "install", `${home}/page.ts`]);
@@ -87,12 +88,14 @@ interopTest(
 
     await Deno.copyFile(`${home}/translators/page/module.wasm`, `${home}/module.wasm`);
     await Deno.writeTextFile(`${home}/manifest.yaml`, "name: page");
+    // A test case draws its random numbers without the node's secret.
+    await Deno.writeTextFile(`${home}/plain`, "plain");
     const output =
-      (await lux9("run", "page", "post", "--using", "layout=layout", "--using", "parts=parts")).stdout;
+      (await lux9("run", "page", "plain", "--using", "layout=layout", "--using", "parts=parts")).stdout;
     const using = { layout: "layout", parts: "parts" };
     await Deno.writeTextFile(
       `${home}/cases.yaml`,
-      JSON.stringify([{ name: "a page", input: "text", using, output }]),
+      JSON.stringify([{ name: "a page", input: "plain", using, output }]),
     );
     assert.match((await lux9("translator", "test", ".")).stdout, /1 passed, 0 failed/);
 
