@@ -1,5 +1,6 @@
 /** The command's side of passing shared files from one holder of a lock to the next. The node does the work. */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Waited } from "../../mesh/consensus/agreed/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { uptimeMs } from "../base/held_command/mod.ts";
 import { visible, warn } from "../base/output.ts";
@@ -57,11 +58,27 @@ export async function awaitEarlierChanges(
   return lost();
 }
 
-/**
- * Releases the lock after its command, with a note of the command's changes. If the lease runs out first, the next holder
- * goes on without them. So this returns the reason if there may be changes, and the release was not final in time.
- */
+/** Releases the lock after its command, with a note of the command's changes. Returns why its result cannot be trusted. */
 export async function handOver(held: HeldLease, lock: string): Promise<string | undefined> {
+  let undone: string | undefined;
+  const trouble = await releaseInTime(held, lock, (text) => undone = text);
+  if (trouble) {
+    return `the lock ${visible(lock)} was not released in time: ${trouble}. ` +
+      "Another holder may have run without the command's changes to shared files: check them, and see lux9 conflicts ls";
+  }
+  return undone &&
+    `it may have read an outdated file. The lock ${visible(lock)} now waits for ${visible(undone)}`;
+}
+
+/**
+ * If the lease runs out before the release, the next holder goes on without the command's changes. So this returns the reason
+ * if there may be changes, and the release was not final in time.
+ */
+async function releaseInTime(
+  held: HeldLease,
+  lock: string,
+  onUndone: (text: string) => void,
+): Promise<string | undefined> {
   const warned = new Set<string>();
   const warnOnce = (text: string) => {
     if (!warned.has(text)) warn(text);
@@ -72,7 +89,9 @@ export async function handOver(held: HeldLease, lock: string): Promise<string | 
   for (;;) {
     try {
       // Each try begins here, since a node that has restarted has to find the changes again.
-      if (!await recordChanges(held, lock, warnOnce)) {
+      const { hasChanges, undone } = await recordChanges(held, lock, warnOnce);
+      if (undone) onUndone(undone);
+      if (!hasChanges) {
         await held.release(held.ttlMs);
         return undefined;
       }
@@ -97,18 +116,18 @@ export async function handOver(held: HeldLease, lock: string): Promise<string | 
   }
 }
 
-/** Waits until the node knows what the command has changed in shared volumes. Returns whether it has changed anything. */
+/** Waits until the node knows what the command has changed in shared volumes. */
 async function recordChanges(
   held: HeldLease,
   lock: string,
   warnOnce: (text: string) => void,
-): Promise<boolean> {
+): Promise<Extract<Waited, { state: "done" }>> {
   const warnMs = uptimeMs() + SILENT_MS;
   for (;;) {
     const answer = await askAnew(held.connectOptions, { kind: "finish", ...held.lease });
     if (answer.state === "done") {
       for (const warning of answer.warnings) warnOnce(visible(warning));
-      return answer.hasChanges === true;
+      return answer;
     }
     held.waiting.emit();
     if (uptimeMs() >= warnMs) warnOnce(`The lock ${visible(lock)} waits for ${visible(answer.waitsFor)}`);

@@ -55,7 +55,8 @@ or ${NOT_HELD} if the lock was held by another or was lost.
 The command starts when this node shows what earlier holders changed in shared
 volumes and their synced folders. If those changes do not arrive, it does not
 run, and the exit code is ${NOT_HELD} too. It is also ${NOT_HELD} if the command may have changed
-shared files, and the lock was not released before its lease ran out.
+shared files, and the lock was not released before its lease ran out. After a
+holder has lost the lock, it is ${NOT_HELD} while a file of the lock has a conflict.
 
 Examples:
   lux9 lock backup ./backup.sh
@@ -135,14 +136,7 @@ async function run(job: Job, waiter: LockWaiter, ttlMs: number, options: Options
   held.waiting.subscribe(() => job[Symbol.dispose]());
   if (hasHandover && outcome !== "unstarted") {
     const trouble = await handOver(held, waiter.lock);
-    if (trouble) {
-      giveUp(
-        `The command ended with exit code ${outcome}, but the lock ${
-          visible(waiter.lock)
-        } was not released in time: ${trouble}. ` +
-          "Another holder may have run without the command's changes to shared files: check them, and see lux9 conflicts ls",
-      );
-    }
+    if (trouble) giveUp(`The command ended with exit code ${outcome}, but ${trouble}`);
   } else await release();
   job.exit(outcome === "unstarted" ? NOT_STARTED : outcome);
 }

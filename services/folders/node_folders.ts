@@ -19,7 +19,13 @@ import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { shareOf } from "./sync/disk/linked_directory.ts";
 import { FolderMonitor } from "./folder_monitor.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
-import { type AwaitedChanges, awaitReceived, awaitSent } from "./folder_handover.ts";
+import {
+  type AwaitedChanges,
+  awaitReceived,
+  awaitSent,
+  type PendingPaths,
+  type SentChanges,
+} from "./folder_handover.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
 import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
 import { checkFolder, checkPlace, type FolderLocation } from "./check_place.ts";
@@ -389,10 +395,25 @@ export class NodeFolders {
     return (await Promise.all(sending.map((one) => flushFolder(one, signal)))).flatMap((gap) => gap ?? []);
   }
 
-  /** Waits until the volume has what was changed in its folders since a time of day. Returns why it has not. */
-  async awaitSent(volume: string, sinceMs: number, signal: AbortSignal): Promise<string | undefined> {
-    const folders = await this.#foldersOf(volume);
-    return (await Promise.all(folders.map((one) => awaitSent(one, sinceMs, signal)))).find(Boolean);
+  async pendingPaths(volume: string): Promise<PendingPaths> {
+    const pending = new Map<string, string[]>();
+    for (const { folder, running } of await this.#foldersOf(volume)) {
+      // A Worker that has ended is reported by the waits below.
+      pending.set(folder, await running?.pendingPaths().catch(() => []) ?? []);
+    }
+    return pending;
+  }
+
+  /** Waits until the volume has what was changed in its folders while a command ran. Returns why it has not. */
+  async awaitSent(
+    volume: string,
+    { pending, ...times }: SentChanges,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const waits = (await this.#foldersOf(volume)).map((one) =>
+      awaitSent(one, { ...times, pendingBefore: pending?.get(one.folder) ?? [] }, signal)
+    );
+    return (await Promise.all(waits)).find(Boolean);
   }
 
   /** Waits until the volume's folders show these changes. Returns why one does not. */

@@ -14,7 +14,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
-import type { AwaitedChanges } from "./folder_handover.ts";
+import type { AwaitedChanges, PendingPaths, SentChanges } from "./folder_handover.ts";
 import type { NestedFolder } from "./nested_folders.ts";
 import type { BackedUpFolder } from "./folder_reports.ts";
 import type { SyncedFolder } from "../../node/policies/node_policies.ts";
@@ -39,6 +39,7 @@ export const folders = declareService({
     let declared: readonly FolderEntry[] = [];
     let isStopped = false;
     const vaults: NodeFoldersOptions["vaults"] = {};
+    let lockedFiles: NodeFoldersOptions["lockedFiles"] = () => 0;
     const all = new AtFirstUse(async () =>
       new (await load()).NodeFolders({
         home,
@@ -49,6 +50,7 @@ export const folders = declareService({
         copyOf: needs.mesh.copyOf,
         vaults,
         volumes: needs.volumes.volumes,
+        lockedFiles: (store, side, paths) => lockedFiles(store, side, paths),
         mergeGlobs: () => node.config.merge,
         onError: (folder, path, reason) =>
           needs.log.error({ user: owned.uid, request: `folder ${folder}`, path, code: "EIO", reason }),
@@ -137,9 +139,18 @@ export const folders = declareService({
         await starting;
         return [...await catchUp(volume, signal), ...await all.value?.flush(volume, signal) ?? []];
       },
-      async awaitSent(volume: string, sinceMs: number, signal: AbortSignal): Promise<string | undefined> {
+      setLockedFiles: (count: NodeFoldersOptions["lockedFiles"]): void => void (lockedFiles = count),
+      async pendingPaths(volume: string): Promise<PendingPaths | undefined> {
         await starting;
-        return await all.value?.awaitSent(volume, sinceMs, signal);
+        return await all.value?.pendingPaths(volume);
+      },
+      async awaitSent(
+        volume: string,
+        changes: SentChanges,
+        signal: AbortSignal,
+      ): Promise<string | undefined> {
+        await starting;
+        return await all.value?.awaitSent(volume, changes, signal);
       },
       async awaitReceived(
         volume: string,

@@ -6,6 +6,7 @@ import { changedPaths } from "./changed_paths.ts";
 import { countsOf, type Host, meshOf, type Replica, replicasOf } from "./host.ts";
 import { type Change, lastRecordOf, type Note, type Unsent } from "./note.ts";
 import { notePath } from "./note_files.ts";
+import { undoneChange } from "./undone_change.ts";
 
 const LOOK_MS = { first: 2, last: 100 };
 
@@ -33,11 +34,13 @@ export class Arrival {
     readonly signal: AbortSignal,
   ) {}
 
-  /** Throws `Stalled` if changes do not arrive. Returns warnings. */
+  /** Throws `Stalled` if changes do not arrive, or may have been undone. Returns warnings. */
   async run(): Promise<string[]> {
     const mustCatchUp = this.note.caughtUp?.includes(this.host.agreed.member) === false;
     const replicas = replicasOf(this.host);
     for (const replica of replicas) if (!replica.isPaused) await this.#awaitReplica(replica, mustCatchUp);
+    const undone = await undoneChange(this.host, this.note);
+    if (undone) throw new Stalled(undone);
     const paused = replicas.filter(({ isPaused }) => isPaused);
     this.hasCaughtUp = mustCatchUp && paused.length === 0;
     return paused.flatMap(({ share, volume }) => {

@@ -9,6 +9,7 @@ const RECORDS_MAX = 1000;
 
 /**
  * The paths that these records have changed, from the volume's root. Records that arrived together with them count too.
+ * Edited files come before new and removed names.
  * `hasUnknown`: history cannot tell the paths of some record after `shownOf`.
  */
 export async function changedPaths(
@@ -30,6 +31,7 @@ export async function changedPaths(
       if (to > shown && (from === to || fresh.length < to - Math.max(from, shown))) hasUnknown = true;
     }
   }
+  const edited = new Set<string>();
   const paths = new Set<string>();
   const slice = new Slice();
   for (const seq of transactions) {
@@ -37,9 +39,9 @@ export async function changedPaths(
     for (const difference of await receivedChanges(store, { from: seq - 1, to: seq })) {
       // A directory gets a new time with every name in it, and would stand for all of them.
       if (difference.kind === "changed" && difference.what.every((what) => what === "time")) continue;
-      paths.add(difference.path);
+      (difference.kind === "changed" ? edited : paths).add(difference.path);
       if (difference.kind === "moved") paths.add(difference.from);
     }
   }
-  return { known: [...paths], hasUnknown };
+  return { known: [...edited.union(paths)], hasUnknown };
 }

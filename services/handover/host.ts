@@ -5,7 +5,7 @@ import type { MeshVolume } from "../../mesh/replication/shares/mod.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import type { AwaitedChanges } from "../folders/folder_handover.ts";
+import type { AwaitedChanges, PendingPaths, SentChanges } from "../folders/folder_handover.ts";
 import type { VolumeService } from "../volumes/service.ts";
 
 /** The parts of a node that a handover uses. */
@@ -17,7 +17,8 @@ export interface Host {
   };
   readonly volumes: Pick<VolumeService, "volumes" | "announced">;
   readonly folders: {
-    awaitSent(volume: string, sinceMs: number, signal: AbortSignal): Promise<string | undefined>;
+    pendingPaths(volume: string): Promise<PendingPaths | undefined>;
+    awaitSent(volume: string, changes: SentChanges, signal: AbortSignal): Promise<string | undefined>;
     awaitReceived(volume: string, changes: AwaitedChanges, signal: AbortSignal): Promise<string | undefined>;
   };
   onError(path: string, thrown: unknown): void;
@@ -41,6 +42,14 @@ export function replicasOf(host: Host): Replica[] {
     const shared = membership.volumes.get(share);
     return shared && self && accessTo(shared, self) ? [{ share, volume: name, isPaused }] : [];
   });
+}
+
+/** Undefined for a first copy that has not arrived, and for a volume that does not open. No command can change those. */
+export async function storeOf(
+  { volumes: { volumes } }: Host,
+  { volume }: Replica,
+): Promise<VolumeStore | undefined> {
+  return await volumes.store(volume).catch(() => undefined);
 }
 
 /** How many records of each of a member's authors a replica has. */

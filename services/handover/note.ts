@@ -6,6 +6,12 @@ const CHANGES_MAX = 100;
 const SPANS_MAX = 8;
 const UNSENT_MAX = 32;
 const CAUGHT_UP_MAX = 128;
+export const FILES_MAX = 1000;
+const BYTES_MAX = 64 * 1024 - 1;
+
+export const FILE_ID_LENGTH = 8;
+/** With the sign, the quotes and the comma. */
+const FILE_BYTES = FILE_ID_LENGTH + 4;
 
 const ID = z.string().max(64);
 const COUNT = z.int().min(0);
@@ -22,6 +28,9 @@ const CHANGE = z.object({
 /** Changes that had not reached a node's own replica when it released the lock. `sinceMs` is by that node's clock. */
 const UNSENT = z.object({ share: ID, node: ID, sinceMs: COUNT });
 
+/** The id of a file, after `+` if a command has written it, `-` if one has removed it, and `=` if both happened in that order. */
+const HANDED_FILE = z.string().regex(/^[-+=]/).length(FILE_ID_LENGTH + 1);
+
 export const NOTE = z.object({
   /** The fence of its writer. A higher one has left no note. */
   fence: COUNT,
@@ -29,16 +38,20 @@ export const NOTE = z.object({
   unsent: z.array(UNSENT).max(UNSENT_MAX),
   /** Set since a holder left no note: the nodes that have waited for their connected replicas after that. */
   caughtUp: z.array(ID).max(CAUGHT_UP_MAX).optional(),
+  /** The latest comes last. A holder of release 0.7.0 drops the list. */
+  files: z.array(HANDED_FILE).max(FILES_MAX).optional(),
 });
 
 export type Note = z.infer<typeof NOTE>;
 export type Change = z.infer<typeof CHANGE>;
+export type HandedFile = z.infer<typeof HANDED_FILE>;
 export type Unsent = z.infer<typeof UNSENT>;
 
 /** What one holder adds to a note. */
 export interface Additions {
   readonly fence: number;
   readonly changes: readonly Change[];
+  readonly files: readonly HandedFile[];
   readonly unsent: readonly Unsent[];
   /** The entries of the old note whose changes are among `changes` now. */
   readonly sent: readonly Unsent[];
@@ -71,12 +84,27 @@ export function nextNote(old: Note, own: Additions, isShared: (share: string) =>
     !replaced.some((one) => one.share === share && one.node === node)
   );
   const caughtUp = old.caughtUp && [...old.caughtUp, ...own.caughtUp === undefined ? [] : [own.caughtUp]];
-  return {
+  const note = {
     fence: own.fence,
     changes: changes.filter(({ share }) => isShared(share)).slice(-CHANGES_MAX),
     unsent: [...unsent, ...own.unsent].filter(({ share }) => isShared(share)).slice(-UNSENT_MAX),
     caughtUp: caughtUp?.slice(-CAUGHT_UP_MAX),
+    files: [],
   };
+  const files = nextFiles(old.files ?? [], own.files);
+  const room = Math.min(FILES_MAX, Math.floor((BYTES_MAX - JSON.stringify(note).length) / FILE_BYTES));
+  return { ...note, files: files.slice(Math.max(0, files.length - room)) };
+}
+
+function nextFiles(old: readonly HandedFile[], own: readonly HandedFile[]): HandedFile[] {
+  const signs = new Map(old.map((file) => [file.slice(1), file[0]]));
+  for (const file of own) {
+    const id = file.slice(1);
+    const isCleared = file[0] === "-" && signs.get(id) === "+";
+    signs.delete(id);
+    signs.set(id, isCleared ? "=" : file[0]);
+  }
+  return Array.from(signs, ([id, sign]) => sign + id);
 }
 
 /** The number of the change's last record. */

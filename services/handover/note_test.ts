@@ -10,7 +10,7 @@ import { type Additions, type Change, nextNote, NOTE, type Note, noteFound } fro
 import { noteChanges, notePath, readNote } from "./note_files.ts";
 
 const EMPTY: Note = { fence: 1, changes: [], unsent: [] };
-const NOTHING: Additions = { fence: 1, changes: [], unsent: [], sent: [], caughtUp: undefined };
+const NOTHING: Additions = { fence: 1, changes: [], files: [], unsent: [], sent: [], caughtUp: undefined };
 const id = (number: number) => `${number}`.padStart(64, "0");
 const change = (share: number, from: number, to: number): Change => (
   { share: id(share), node: id(0), author: "a".repeat(11), spans: [[from, to]] }
@@ -42,6 +42,12 @@ Deno.test("nextNote joins spans that touch, and forgets volumes that are no long
   assert.deepEqual(changes.map(({ spans }) => spans), [[[0, 3], [7, 8]]]);
 });
 
+Deno.test("nextNote keeps the last state of each file, with the latest at the end", () => {
+  const old = { ...EMPTY, files: ["+aaaaaaaa", "+bbbbbbbb", "-cccccccc"] };
+  const { files } = nextNote(old, { ...NOTHING, files: ["-aaaaaaaa", "+cccccccc"] }, () => true);
+  assert.deepEqual(files, ["+bbbbbbbb", "=aaaaaaaa", "+cccccccc"]);
+});
+
 Deno.test("a holder that left no note makes every node catch up again", () => {
   const note = { ...EMPTY, fence: 5, caughtUp: ["a"] };
   assert.deepEqual([5, 6].map((fence) => noteFound(note, fence).caughtUp), [["a"], []]);
@@ -54,9 +60,10 @@ Deno.test("the largest note fits into a file of /agreed, under any name of a loc
     const first = 2 ** 47 + 3 * i;
     const share = Math.floor(i / 10);
     const unsent = [{ share: id(share), node: id(i), sinceMs: Date.now() }];
+    const files = [`+${`${i}`.padStart(8, "0")}`];
     note = nextNote(
       note,
-      { ...NOTHING, changes: [change(share, first, first + 1)], unsent, caughtUp: id(i) },
+      { ...NOTHING, files, changes: [change(share, first, first + 1)], unsent, caughtUp: id(i) },
       () => true,
     );
   }

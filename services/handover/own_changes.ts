@@ -1,21 +1,30 @@
 /** Finds what this node has changed in shared volumes while a command ran. */
 import { reasonOf } from "../../os/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import { countsOf, type Host, meshOf, type Replica, replicasOf } from "./host.ts";
-import type { Change, Note, Unsent } from "./note.ts";
+import type { PendingPaths } from "../folders/folder_handover.ts";
+import { changedPaths } from "./changed_paths.ts";
+import { handedFiles } from "./handed_files.ts";
+import { countsOf, type Host, meshOf, replicasOf, storeOf } from "./host.ts";
+import type { Change, HandedFile, Note, Unsent } from "./note.ts";
 
 /** This node's state just before a command starts. */
 export interface Baseline {
   readonly startMs: number;
-  /** By share: the last operation in its log, and the number of records of each of this node's authors. */
-  readonly replicas: ReadonlyMap<
-    string,
-    { readonly logged: number; readonly counts: ReadonlyMap<string, number> }
-  >;
+  /** By share. */
+  readonly replicas: ReadonlyMap<string, ReplicaBaseline>;
+}
+
+interface ReplicaBaseline {
+  /** The last operation in its log. */
+  readonly logged: number;
+  /** The number of records of each of this node's authors. */
+  readonly counts: ReadonlyMap<string, number>;
+  readonly pending: PendingPaths | undefined;
 }
 
 export interface OwnChanges {
   readonly changes: Change[];
+  readonly files: HandedFile[];
   readonly unsent: Unsent[];
   /** The entries of the note for this node's earlier changes, which have reached their volumes now. */
   readonly sent: Unsent[];
@@ -23,14 +32,15 @@ export interface OwnChanges {
 }
 
 export async function baselineOf(host: Host): Promise<Baseline> {
-  const replicas = new Map<string, { logged: number; counts: Map<string, number> }>();
+  const replicas = new Map<string, ReplicaBaseline>();
   for (const replica of replicasOf(host)) {
     const store = await storeOf(host, replica);
     if (store === undefined) continue;
+    const pending = await host.folders.pendingPaths(replica.volume);
     const counts = countsOf(host, store, host.agreed.member).map(({ author, number }) =>
       [author, number] as const
     );
-    replicas.set(replica.share, { logged: store.log.last, counts: new Map(counts) });
+    replicas.set(replica.share, { logged: store.log.last, counts: new Map(counts), pending });
   }
   return { startMs: Date.now(), replicas };
 }
@@ -42,8 +52,9 @@ export async function ownChanges(
   baseline: Baseline | undefined,
   signal: AbortSignal,
 ): Promise<OwnChanges> {
+  const endMs = Date.now();
   const node = meshOf(host).kept.key;
-  const found: OwnChanges = { changes: [], unsent: [], sent: [], warnings: [] };
+  const found: OwnChanges = { changes: [], files: [], unsent: [], sent: [], warnings: [] };
   await Promise.all(
     replicasOf(host).map(async (replica) => {
       const { share, volume } = replica;
@@ -54,7 +65,7 @@ export async function ownChanges(
       const before = baseline?.replicas.get(share);
       let trouble: string | undefined;
       try {
-        trouble = await host.folders.awaitSent(volume, sinceMs, signal);
+        trouble = await host.folders.awaitSent(volume, { sinceMs, endMs, pending: before?.pending }, signal);
         if (earlier || store.log.last !== before?.logged) await makeRecords(store);
       } catch (thrown) {
         trouble ??= reasonOf(thrown);
@@ -71,17 +82,20 @@ export async function ownChanges(
         if (!before || earlier && !trouble) spans.unshift([from, from]);
         if (spans.length > 0) found.changes.push({ share, node, author, spans });
       }
+      try {
+        const { known } = await changedPaths(
+          store,
+          found.changes.filter((one) => one.share === share),
+          () => 0,
+        );
+        found.files.push(...handedFiles(store, known));
+      } catch (thrown) {
+        // The changes must be passed on all the same.
+        host.onError(`/vol/${volume}`, thrown);
+      }
     }),
   );
   return found;
-}
-
-/** Undefined for a first copy that has not arrived, and for a volume that does not open. No command can change those. */
-async function storeOf(
-  { volumes: { volumes } }: Host,
-  { volume }: Replica,
-): Promise<VolumeStore | undefined> {
-  return await volumes.store(volume).catch(() => undefined);
 }
 
 /** A mount tells of a close only after the program has gone on, so the command's files may still be open here. */

@@ -28,6 +28,7 @@ export const handover = declareService({
       finish: async (held) => (await turns.get()).finish(held),
       writeNote: (held) => turns.value?.writeNote(held),
     });
+    folders.setLockedFiles((store, side, paths) => turns.value?.lockedFiles(store, side, paths) ?? 0);
     return { stop: async () => (await turns.settled())?.close() };
   },
 });

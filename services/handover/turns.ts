@@ -1,6 +1,9 @@
 import { within } from "../../lib/async/pause.ts";
 import type { Held, Waited } from "../../mesh/consensus/agreed/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
+import type { VolumeStore } from "../../state/volume/mod.ts";
+import { handedStates } from "./handed_files.ts";
+import { undoneChange } from "./undone_change.ts";
 import { Arrival, Stalled } from "./arrival.ts";
 import { type Baseline, baselineOf, ownChanges } from "./own_changes.ts";
 import { type Host, meshOf } from "./host.ts";
@@ -23,6 +26,8 @@ interface Turn extends Held {
   arriving?: Promise<Waited>;
   /** Set when the command may start. */
   baseline?: Baseline;
+  /** Whether the command has the changes of earlier holders, as it has unless it skips the wait. */
+  isInSync?: boolean;
   finishing?: Promise<Waited>;
   additions?: Additions;
 }
@@ -87,6 +92,14 @@ export class Turns {
     turn.additions = undefined;
   }
 
+  /** See `FolderHost.lockedFiles`. */
+  lockedFiles(store: VolumeStore, side: "folder" | "tree", paths: readonly string[]): number {
+    const turns = this.#turns.values().filter(({ isInSync }) => isInSync || side === "folder");
+    const states = turns.map(({ note }) => handedStates(store, note.files)).toArray();
+    const wanted = side === "tree" ? "written" : "cleared";
+    return paths.filter((path) => states.some((stateOf) => stateOf(path) === wanted)).length;
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#unsubscribe();
@@ -97,6 +110,7 @@ export class Turns {
     try {
       const warnings = skips ? [] : await arrival.run();
       turn.baseline = await baselineOf(this.#host);
+      turn.isInSync = !skips;
       return { state: "done", warnings };
     } catch (thrown) {
       const waitsFor = thrown instanceof Stalled
@@ -110,10 +124,10 @@ export class Turns {
     const { fence, note, arrival, baseline } = turn;
     const caughtUp = arrival?.hasCaughtUp ? this.#host.agreed.member : undefined;
     if (arrival && !baseline) {
-      turn.additions = { fence, changes: [], unsent: [], sent: [], caughtUp };
+      turn.additions = { fence, changes: [], files: [], unsent: [], sent: [], caughtUp };
       return { state: "done", warnings: [] };
     }
-    const { changes, unsent, sent, warnings } = await ownChanges(
+    const { changes, files, unsent, sent, warnings } = await ownChanges(
       this.#host,
       note,
       baseline,
@@ -122,11 +136,20 @@ export class Turns {
     turn.additions = {
       fence,
       changes: [...arrival?.late ?? [], ...changes],
+      files,
       unsent,
       sent: [...arrival?.sent ?? [], ...sent],
       caughtUp,
     };
-    return { state: "done", warnings, hasChanges: changes.length + unsent.length > 0 };
+    // The changes of a holder that lost the lock can also arrive while the command runs.
+    const handed = nextNote(note, turn.additions, () => true);
+    const undone = turn.isInSync ? await undoneChange(this.#host, handed) : undefined;
+    return {
+      state: "done",
+      warnings,
+      hasChanges: changes.length + unsent.length > 0,
+      ...undone && { undone },
+    };
   }
 
   #turnOf({ name, holder }: Held): Turn {

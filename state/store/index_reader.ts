@@ -10,6 +10,7 @@ import { ChunkRows } from "./chunk_rows.ts";
 import { type MeshNames, nodeNames } from "./copies/node_names.ts";
 import { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
 import { areConcurrent, type Written } from "./copies/concurrent_records.ts";
+import { revivedFiles } from "./documents/revived_files.ts";
 import { checkEdge, type EdgeRow } from "./edge_row.ts";
 import { type NodeHead, type NodeRow, unpackHead, unpackNode, xattrSum } from "./node_row.ts";
 import { PastReader } from "./history/past_reader.ts";
@@ -160,11 +161,11 @@ export class IndexReader implements Disposable {
 
   /**
    * The files with a conflict name. That includes real names, such as the name of a file whose writer
-   * continued after losing a conflict.
+   * continued after losing a conflict. Unless it `mustBeCurrent`, the list of a large volume may be some seconds old.
    */
-  conflictFiles(): readonly ConflictRow[] {
+  conflictFiles({ mustBeCurrent = false } = {}): readonly ConflictRow[] {
     const beganMs = performance.now();
-    if (beganMs < this.#conflicts.untilMs) return this.#conflicts.files;
+    if (!mustBeCurrent && beganMs < this.#conflicts.untilMs) return this.#conflicts.files;
     const rows = this.#db.prepare("SELECT parent, name, ino FROM edge WHERE name GLOB '*.conflict-*'").all();
     const files = (rows as unknown as ConflictRow[]).filter(({ name }) => lostName(name) !== undefined);
     // The query scans all names, a million in 0.1 s, so a large volume reuses the last list for a while.
@@ -172,6 +173,11 @@ export class IndexReader implements Disposable {
     const isLarge = this.lastEid() > COUNTED_NAMES_MAX;
     this.#conflicts = { files, untilMs: isLarge ? beganMs + tookMs * COUNT_PAUSE_FACTOR : 0 };
     return files;
+  }
+
+  /** See `revivedFiles`. */
+  revivedFiles(): string[] {
+    return revivedFiles(this.#db);
   }
 
   /** The number of absent chunks, not counting those that wait to be fetched on demand. */

@@ -11,53 +11,10 @@ import { IS_SHORT } from "../support/form.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { LocalNode } from "./local_node.ts";
-
-const WAIT_MS = 30_000;
-const NAME = "lock/job";
+import { NAME, take, underLock, WAIT_MS } from "./lock_turns.ts";
 
 const mesh = (node: LocalNode, line: string) => orderMesh(node.tree, line.split(" "));
 const works = (promise: Promise<unknown>) => promise.then(() => true, () => false);
-
-/** The requests of `lux9 lock`, one by one. */
-async function take(node: LocalNode) {
-  let holder: string | undefined;
-  await until("the lock is free", async () => {
-    ({ holder } = await ask(node.tree, { kind: "take", name: NAME, ttlMs: 600_000 }));
-    return holder !== undefined;
-  }, WAIT_MS);
-  const held = { name: NAME, holder: holder! };
-  const look = () => ask(node.tree, { kind: "begin", ...held });
-  const crash = () => ask(node.tree, { kind: "release", ...held });
-  async function settled(kind: "begin" | "finish") {
-    for (;;) {
-      const answer = await ask(node.tree, { kind, ...held });
-      if (answer.state !== "waiting") return answer;
-    }
-  }
-  return {
-    held,
-    crash,
-    begin: () => settled("begin"),
-    async waitsFor(): Promise<string> {
-      const answer = await look();
-      return answer.state === "done" ? "nothing" : answer.waitsFor;
-    },
-    async release() {
-      const answer = await settled("finish");
-      await crash();
-      return answer;
-    },
-  };
-}
-
-async function underLock<T>(node: LocalNode, act: () => T): Promise<Awaited<T>> {
-  const turn = await take(node);
-  assert.deepEqual(await turn.begin(), { state: "done", warnings: [] });
-  const result = await act();
-  const released = await turn.release();
-  assert.deepEqual(released.state === "done" && released.warnings, []);
-  return result;
-}
 
 Deno.test("a lock passes shared files on", (t) =>
   inFolder(async (folder) => {
@@ -134,7 +91,7 @@ Deno.test("a lock passes shared files on", (t) =>
     });
 
     await t.step("a command gets no file that the shell has opened before its change arrived", async () => {
-      const afterChange = async (line) => {
+      const afterChange = async (line: (lock: string, log: string) => string) => {
         await underLock(a, () => writeFileSync(`${ofA}/log`, "start\n"));
         await underLock(c, () => {});
         const change = `"$0" lock --home ${a.home} job sh -c 'echo a >> ${ofA}/log'`;
@@ -214,7 +171,9 @@ Deno.test("a lock passes shared files on", (t) =>
       "a change that the holder's folder has not sent stops other nodes until it is sent",
       async () => {
         const names = Array.from({ length: 12 }, (_, i) => `${ofA}/new-${i}`);
-        await underLock(a, () => names.forEach((name) => writeFileSync(name, "new")));
+        for (const name of names) writeFileSync(name, "new");
+        await orderFolder(a.tree, ["scan", ofA]);
+        await orderFolder(c.tree, ["scan", ofC]);
         const writer = await take(a);
         await writer.begin();
         for (const name of names) rmSync(name);

@@ -6,8 +6,14 @@ export interface Held {
 
 /** The answer to a request that waits up to a second, and is repeated until it is done. */
 export type Waited =
-  /** `hasChanges`: this node has changed a shared volume while the command ran, or cannot rule that out. */
-  | { readonly state: "done"; readonly warnings: readonly string[]; readonly hasChanges?: boolean }
+  | {
+    readonly state: "done";
+    readonly warnings: readonly string[];
+    /** This node has changed a shared volume while the command ran, or cannot rule that out. */
+    readonly hasChanges?: boolean;
+    /** The decision that the next command will wait for, because a file of the lock was undone while this one ran. */
+    readonly undone?: string;
+  }
   /** `isAway`: the node that made the awaited changes is not connected. */
   | { readonly state: "waiting" | "stalled"; readonly waitsFor: string; readonly isAway?: boolean };
 

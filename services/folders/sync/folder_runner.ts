@@ -52,6 +52,8 @@ export interface RunningFolder {
   progress(awaitedMs?: number): Promise<FolderProgress | undefined>;
   /** A change that a pass has looked at, and that is not copied yet. */
   findUnsynced(query: UnsyncedQuery): Promise<UnsyncedPath | undefined>;
+  /** The first paths whose changes have been noticed and not copied. None while the Worker waits for a disk. */
+  pendingPaths(): Promise<string[]>;
   /** For a backup, which passes the cursors of its last reports. Undefined while the Worker waits for a disk. */
   report(cursors: readonly RightsCursor[]): Promise<FolderReport | undefined>;
   /** Reports a change of this directory that inotify does not show. */
@@ -198,6 +200,7 @@ export class FolderRunner {
         const answered = await answer(STALL_MS, sync().findUnsynced(query).then((found) => ({ found })));
         return answered ? answered.found : { path: "", isStuck: true, reason: "Its disk does not answer" };
       },
+      pendingPaths: async () => await answer(STATUS_MS, sync().pendingPaths()) ?? [],
       report: async (cursors) => await answer(STATUS_MS, sync().report(cursors)),
       noticed: async (path) =>
         await answer(ANSWER_MS, sync().noticed(path, { isDeep: true, isOngoing: false })),

@@ -9,6 +9,7 @@ export { FolderRunner, idleStatus, type RunningFolder } from "./folder_runner.ts
 export { hasFiles } from "./backup/has_files.ts";
 export type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
 export type {
+  CommandRun,
   Coverage,
   FolderReport,
   FolderSpec,

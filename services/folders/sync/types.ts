@@ -165,10 +165,21 @@ export interface FolderProgress extends Pick<FolderStatus, "state" | "reason" | 
   readonly unfinishedFiles?: readonly UnfinishedFile[];
 }
 
-/** Asks about the changes of one side: those at some paths or at any, or those since a time of day. */
+/** The time for which a lock's command ran, as times of day. */
+export interface CommandRun {
+  readonly sinceMs: number;
+  readonly endMs: number;
+  /** The paths whose changes were still waiting when it began. */
+  readonly pendingBefore: readonly string[];
+}
+
+/**
+ * Asks about the changes of one side: the tree's at some paths or at any, or the folder's during a command.
+ * `awaitedMs` is a `nowMs` of the folder's progress, by which a pass had looked at all of them.
+ */
 export type UnsyncedQuery =
-  | { readonly side: "tree"; readonly paths?: readonly string[] }
-  | { readonly side: "folder"; readonly sinceMs: number };
+  | { readonly side: "tree"; readonly paths?: readonly string[]; readonly awaitedMs?: number }
+  | { readonly side: "folder"; readonly command: CommandRun; readonly awaitedMs: number };
 
 /** A change that is not copied yet. */
 export interface UnsyncedPath {

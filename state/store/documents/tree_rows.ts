@@ -85,6 +85,8 @@ export function unpackTreeNode(id: NodeId, alias: NodeId | undefined, packed: Ui
 }
 
 const FLAGS = ["directory", "removed", "displaced", "alive", "conflict"] as const;
+/** Selects the packed edges that have only the flags `removed` and `alive`. The flags follow the checksum. */
+export const REVIVED_FILE_SQL = "substr(data, 5, 1) = x'0a'";
 
 /** Returns a view that is valid until the next row is packed. */
 export function packTreeEdge(row: EdgeRow): Uint8Array {

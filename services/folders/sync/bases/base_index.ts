@@ -316,6 +316,11 @@ export class BaseIndex implements Disposable {
     return this.#row(`SELECT count(*) FROM bases WHERE ${BELOW} AND kind != 'directory'`, path)![0] as number;
   }
 
+  filePathsBelow(path: string): string[] {
+    const sql = `SELECT dir || '/' || name FROM bases WHERE ${BELOW} AND kind != 'directory'`;
+    return (this.#prepared(sql).all(path) as unknown as [string][]).map(([one]) => one);
+  }
+
   totals(): { files: number; bytes: number } {
     if (this.#totals !== undefined) return this.#totals;
     const [files, bytes] = this.#row(

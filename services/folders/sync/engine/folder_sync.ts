@@ -19,6 +19,7 @@ import type {
 } from "../types.ts";
 import { Backlog, type Deletion } from "../pending/backlog.ts";
 import { findUnsynced } from "../pending/find_unsynced.ts";
+import { unsyncedFacts } from "./unsynced_facts.ts";
 import { endFirstSync } from "./incoming_rules.ts";
 import { ArrivalReads } from "../bases/arrival_reads.ts";
 import { BaseIndex } from "../bases/base_index.ts";
@@ -79,6 +80,7 @@ const AFTER_FAILURE = { firstMs: 500, lastMs: 5000 };
 const LONG_ROUND_MS = 2000;
 const ROUNDS_MAX = 100;
 const GROWING_SHOWN_MAX = 100;
+const PENDING_MAX = 1000;
 
 interface Waiter {
   done(): void;
@@ -115,6 +117,8 @@ export class FolderSync implements Watcher {
   readonly #stopping = new AbortController();
   #index: BaseIndex | undefined;
   #marks = new Marks();
+  /** The marks that the running pass has taken. */
+  #passMarks = new Marks();
   /** Work for the start of the next pass, from commands. */
   #orders: ((index: BaseIndex) => void | Promise<void>)[] = [];
   readonly #waiters = new Set<Waiter>();
@@ -361,8 +365,18 @@ export class FolderSync implements Watcher {
     return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps, ...unfinished };
   }
 
-  findUnsynced(query: UnsyncedQuery): UnsyncedPath | undefined {
-    return findUnsynced({ root: this.#root, items: this.#backlog.items, held: this.#deletions.held }, query);
+  findUnsynced(query: UnsyncedQuery): Promise<UnsyncedPath | undefined> {
+    const facts = unsyncedFacts(this.#root, this.#tree, () => this.#index);
+    return findUnsynced({ ...facts, items: this.#backlog.items, held: this.#deletions.held }, query);
+  }
+
+  pendingPaths(): string[] {
+    this.#watches.read();
+    const retried = this.#backlog.items.entries().flatMap(([path, { kind }]) =>
+      kind === "retry" ? [path] : []
+    );
+    return [retried, this.#marks.paths(), this.#passMarks.paths()]
+      .flatMap((paths) => paths.take(PENDING_MAX).toArray());
   }
 
   report(cursors: readonly RightsCursor[]): FolderReport {
@@ -656,7 +670,7 @@ export class FolderSync implements Watcher {
 
   async #pass(disk: Disk, index: BaseIndex, deleting: ReadonlyMap<string, Deletion>): Promise<void> {
     const nowMs = performance.now();
-    const marks = this.#marks;
+    const marks = this.#passMarks = this.#marks;
     this.#marks = new Marks();
     // After a failure, this pass stands in for the one that a command may be waiting for.
     const isAwaited = this.#isScanAwaited || this.#failure !== undefined;
@@ -682,6 +696,7 @@ export class FolderSync implements Watcher {
       await pass.commit();
     } finally {
       this.#notDurable = pass.touched;
+      this.#passMarks = new Marks();
       await pass.abandon();
       this.#backlog.end();
     }

@@ -7,6 +7,8 @@ import { DeletionGuard } from "../pending/deletion_guard.ts";
 /** Deletions wait until no more come, for this long. */
 const DELETION_MS = 300;
 const DELETION_MS_MAX = 5000;
+/** A lock knows only its latest files, so a larger deletion is not looked up. */
+const LOCKED_FILES_MAX = 2000;
 const SIDES = ["folder", "tree"] as const;
 
 type Side = typeof SIDES[number];
@@ -83,6 +85,9 @@ export class WaitingDeletions {
       const files = all.reduce((sum, [, item]) => sum + (item.isRoutine ? 0 : item.files), 0);
       const nowMs = performance.now();
       const total = index.totals().files;
+      if (!isDecided && !neverHolds && dueMsOf(all) <= nowMs) {
+        await this.#allowLocked(index, side, all, files);
+      }
       const isLarge = !isDecided && this.#guards[side].holds(files, total, nowMs);
       const isDoubtful = isLarge || side === "tree" && this.mayBeClone && !isDecided;
       const isHeld = isDoubtful && !neverHolds &&
@@ -98,6 +103,26 @@ export class WaitingDeletions {
       }
     }
     return due;
+  }
+
+  /** Commands that take turns under a lock may remove each other's files, as in a spool directory. Other files count as ever. */
+  async #allowLocked(
+    index: BaseIndex,
+    side: Side,
+    deletions: readonly (readonly [string, Deletion])[],
+    files: number,
+  ): Promise<void> {
+    const isLarge = (count: number) =>
+      this.#guards[side].holds(count, index.totals().files, performance.now());
+    if (files > LOCKED_FILES_MAX || this.mayBeClone || !isLarge(files)) return;
+    const paths = deletions.flatMap(([path, { isRoutine }]) => {
+      if (isRoutine) return [];
+      return index.get(path)?.kind === "directory" ? index.filePathsBelow(path) : [path];
+    });
+    const locked = await this.#tree.lockedFiles(side, paths);
+    if (locked > 0 && !isLarge(files - locked)) {
+      await this.confirm(index, { folder: 0, tree: 0, [side]: locked });
+    }
   }
 
   /** A deletion that was confirmed on another node needs no second confirmation here. */

@@ -30,6 +30,8 @@ export type Item =
     /** Its contents have not reached the volume yet. */
     readonly isAwaited?: boolean;
     readonly lacksContents?: boolean;
+    /** It waits for a program to pause. */
+    readonly hasWriter?: boolean;
     /** The file changed while it was being read. */
     readonly isSpoilt?: boolean;
     readonly errorKind?: ErrorKind;
@@ -217,6 +219,7 @@ export class Backlog {
       tries: 0,
       sinceMs,
       reason,
+      hasWriter: true,
       isHarmless: !isFailure,
       isFailure,
     });

@@ -43,6 +43,11 @@ export class Marks {
     if (suffix !== "" && database !== "." && database !== "..") this.add(childOf(dir, database), 0);
   }
 
+  *paths(own = ""): Generator<string> {
+    if (this.isMarked) yield own;
+    for (const [name, child] of this.children) yield* child.paths(childOf(own, name));
+  }
+
   /** Whether the path or one below it is marked. */
   reaches(path: string): boolean {
     return path.split("/").reduce<Marks | undefined>((above, name) => above?.children.get(name), this) !==

@@ -33,6 +33,8 @@ export async function undoneArrival(
   base: Incoming,
   saved: Saved,
 ): Promise<Undone | undefined> {
+  // The lock's command began after the edit had arrived, so its write is not stale, whatever it contains.
+  if (volume.lockedFiles(node, "tree", [""]) > 0) return undefined;
   const { replaced = [] } = base;
   const isRead = base.isRead && !volume.readsFromFolders(node) || volume.wasRead(node);
   const isUndone = replaced.some(({ digest }) => digest === saved.digest) ||
