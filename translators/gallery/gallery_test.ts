@@ -8,7 +8,7 @@ import { GALLERY, galleryFolder } from "./gallery.ts";
 import { checkCase, loadCases } from "./golden.ts";
 import { runOnV8 } from "./testing/v8_wasi_fixture.ts";
 
-const BYTES_MAX = 24 * 1024 * 1024;
+const BYTES_MAX = 25 * 1024 * 1024;
 
 async function moduleOf(folder: string): Promise<Uint8Array<ArrayBuffer>> {
   return await Deno.readFile(join(folder, "module.wasm"));

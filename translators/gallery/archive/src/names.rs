@@ -109,7 +109,8 @@ impl Names {
     /// The detector scores the names under each code page that Windows writes into zip archives, and the best one wins.
     fn detect(&self) -> Page {
         if !self.may_be_dos {
-            return Page::Named(legacy::detect(&self.evidence));
+            let found = legacy::detect(&self.evidence);
+            return Page::Named(found.unwrap_or_else(|doubt| legacy::fail("Some names are", &doubt)));
         }
         let dos = DOS_PAGES.iter().map(|(number, twin)| {
             let text = from_dos(&self.evidence, *number);

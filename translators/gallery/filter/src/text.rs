@@ -194,7 +194,9 @@ impl<R: Read> Text<R> {
         }
         ahead.drain(..held);
         self.inputs.put_back(ahead);
-        Ok(evidence.decide())
+        evidence
+            .try_decide()
+            .map_err(|doubt| io::Error::other(format!("{}The input is {doubt}", self.label())))
     }
 
     fn decode(&mut self, decoding: &mut Decoding, range: Range<usize>) {
