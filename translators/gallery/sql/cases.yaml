@@ -291,14 +291,13 @@
   with: { query: "select count(b) n from input" }
   input: "\"a\",\"b\"\n\"1\",\"x\"\n\"2\",\"\"\n"
   output: "n\n1\n"
-- name: dates that an expression turns into text get a note
+- name: dates keep their order without their blanks
   with: { query: "select max(trim(d)) m from input" }
   input: "d\n31.12.2024\n15.01.2025\n"
-  output: "m\n31.12.2024\n"
-  message: "write date(\"d\") there"
+  output: "m\n15.01.2025\n"
 - name: a word among written dates fails
   with: { query: "select count(*) n from input where d > '2026-01-01'" }
-  input: "d\n31.12.2024\n15.01.2025\nn/a\n"
+  input: "d\n31.12.2024\n15.01.2025\nsoon\n"
   fails: true
   message: "is not a date"
 - name: a word among ISO dates fails
@@ -316,24 +315,21 @@
   with: { query: "select k from input where d between '2025-01-01' and '2025-01-31'" }
   input: "k;d\na;31.12.2024\nb;Mo., 6. Jan. 2025\n"
   output: "k\nb\n"
-- name: comparing the latest date fails
+- name: the latest date is compared as a date
   with:
     query: "select k from input group by k having max(d)>'2025-01-01'"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
-  fails: true
-  message: "write date(\"d\") there"
-- name: sorting the latest date by its position fails
+  output: "k\nb\n"
+- name: and sorted as one, by its position
   with:
     query: "select k,max(d) m from input group by k order by 2"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
-  fails: true
-  message: "write date(\"d\") there"
-- name: sorting the latest date by its alias fails
+  output: "k,m\na,31.12.2024\nb,15.01.2025\n"
+- name: or by its alias
   with:
     query: "select max(d) m from input group by k order by m"
   input: "k;d\na;31.12.2024\nb;15.01.2025\n"
-  fails: true
-  message: "write date(\"d\") there"
+  output: "m\n31.12.2024\n15.01.2025\n"
 - name: a pattern over written dates fails
   with:
     query: "select count(*) n from input where d like '2025-01%'"
@@ -407,12 +403,11 @@
   input: "id,due\n1,20200105\n2,20990215\n"
   fails: true
   message: is compared with a date
-- name: nor a written date inside an expression
+- name: the earliest written date is compared with date()
   with: { query: "select id from input group by id having min(due) < date('2030-01-01')" }
   input: "id;due\n1;25.12.2020\n2;15.02.2099\n"
-  fails: true
-  message: write date("due") there
-- name: which date() mends
+  output: "id\n1\n"
+- name: and so is the earliest result of date()
   with: { query: "select id from input group by id having min(date(due)) < date('2030-01-01')" }
   input: "id;due\n1;25.12.2020\n2;15.02.2099\n"
   output: "id\n1\n"
@@ -490,8 +485,7 @@
 - name: a placeholder is not the greatest number
   with: { query: "select max(a) from input" }
   input: "id,a\n1,900\n2,n/a\n3,50\n"
-  fails: true
-  message: nullif("a", 'n/a')
+  output: "max(a)\n900\n"
 - name: postcodes and sizes are no amounts
   with: { query: "select * from input order by size, code" }
   input: "code,size\n9711 LM,M\n1012 AB,XL\n3011 AD,3XL\n2511 CV,2XL\n"
@@ -521,9 +515,8 @@
 - name: a placeholder does not lead a top list
   with: { query: "select i from input order by p desc limit 1" }
   input: "i,p\na,38\nb,n/a\nc,42\n"
-  fails: true
-  message: nullif("p", 'n/a')
-- name: which nullif mends, and the least number needs no help
+  output: "i\nc\n"
+- name: nor with nullif, and the least number needs no help
   with: {
     query: "select i from input order by nullif(p, 'n/a') desc limit 1; select i from input order by q limit 1",
   }
@@ -538,22 +531,19 @@
   with: { query: "select m from input where cast(m as real) > 9 and zip between 10000 and 20000" }
   input: "m,zip\n08,01067\n10,10115\n9,10117\n"
   output: "m\n10\n"
-- name: times are not ranked by their spelling
+- name: times are ranked by the clock
   with: { query: "select max(t) from input" }
   input: "t\n9:05\n10:30\n14:00\n"
-  fails: true
-  message: write time("t")
-- name: nor are those with AM and PM
+  output: "max(t)\n14:00\n"
+- name: and so are those with AM and PM
   with: { query: "select * from input order by t" }
   input: "t\n9:00 AM\n1:00 PM\n"
-  fails: true
-  message: write time("t")
-- name: nor is a time in the query
+  output: "t\n\"9:00 AM\"\n\"1:00 PM\"\n"
+- name: and a time in the query
   with: { query: "select * from input where t > '9:30'" }
   input: "t\n09:05\n10:30\n"
-  fails: true
-  message: write time("t")
-- name: which time() mends, and padded times need no help
+  output: "t\n10:30\n"
+- name: time() reads them too
   quiet: true
   with: { query: "select max(time(a)) a, max(time(b)) b, max(c) c from input" }
   input: "a,b,c\n9:05,9:00 AM,09:05\n14:00,1:00 PM,14:00\n"
@@ -577,3 +567,77 @@
   with: { query: "select count(distinct name) n from input", tidy: false }
   input: "name,id\nCisco,1\nCisco ,2\n"
   output: "n\n2\n"
+- name: a column of ISO dates joins one of written dates, from either side
+  quiet: true
+  with: { query: "select count(*) n from input x join input y on x.a = y.b" }
+  input: "a,b\n2025-01-15,16.01.2025\n2025-01-16,15.01.2025\n"
+  output: "n\n2\n"
+- name: unless a date's order is open
+  with: { query: "select count(*) n from input x join input y on x.a = y.b" }
+  input: "a,b\n2025-02-01,01/02/2025\n"
+  fails: true
+  message: dates=dmy
+- name: which does not matter among dates of one spelling
+  with: { query: "select count(*) n from input x join input y on x.b = y.b" }
+  input: "b\n01/02/2025\n02/01/2025\n02/02/2025\n"
+  output: "n\n3\n"
+- name: ISO dates still match patterns and their own beginnings
+  quiet: true
+  with: { query: "select max(d) from input where d like '2025-01%' and d >= '2025' and d < '2025-01-15T11'" }
+  input: "d\n2025-01-15T10:00:00Z\n2025-01-15T11:00:00Z\n"
+  output: "max(d)\n2025-01-15T10:00:00Z\n"
+- name: the latest date of a subquery is compared as a date
+  with: { query: "select (select max(d) from input) > '2025-02-01' as late" }
+  input: "d\n31.12.2024\n30.01.2025\n"
+  output: "late\n0\n"
+- name: a date that cannot be read is not sorted among the others
+  with: { query: "select * from input order by d" }
+  input: "d\n31.12.2024\n15 janv. 2025\n01.02.2025\n"
+  fails: true
+  message: is not a date
+- name: a date without quotes is not taken for a subtraction
+  with: { query: "select * from input where d >= 2025-01-15" }
+  input: "d\n2024-12-31\n"
+  fails: true
+  message: "write '2025-01-15'"
+- name: a code without quotes keeps its zeros
+  with: { query: "select n from input where zip = 01067" }
+  input: "n,zip\n1,01067\n2,1067\n"
+  output: "n\n1\n"
+- name: a long id of JSON is found without quotes
+  with: { query: "select n from input where id = 89014103211118510721" }
+  input: '[{"n":1,"id":89014103211118510720},{"n":2,"id":89014103211118510721}]'
+  output: "n\n2\n"
+- name: a written constant works beside a sum, and the header is the query's own
+  with: { query: "select sum(p), sum(p > '$5') from input" }
+  input: "p\n$4\n$10\n"
+  output: "sum(p),\"sum(p > '$5')\"\n14,1\n"
+- name: a bound in another currency is refused
+  with: { query: "select * from input where p > '5 €'" }
+  input: "p\n$4\n$10\n"
+  fails: true
+  message: is not a number like those
+- name: a word is not ranked above a negative number
+  with: { query: "select * from input where p > -5" }
+  input: "p\n38\nask\n42\n"
+  fails: true
+  message: nullif("p", 'ask')
+- name: percentages of one length are not ranked against a shorter one
+  with: { query: "select * from input where p not between '5%' and '15%'" }
+  input: "p\n10%\n20%\n"
+  fails: true
+  message: would not be ranked
+- name: an empty field is not sought as an empty text
+  with: { query: "select n from input where a = ''" }
+  input: "n,a\n1,x\n2,\n"
+  fails: true
+  message: is null
+- name: the latest date keeps its name in a subquery and in a new table
+  with: { query: 'create table t as select "max(d)" from (select max(d) from input); select * from t' }
+  input: "d\n2025-01-15\n"
+  output: "max(d)\n2025-01-15\n"
+- name: amounts in two currencies are not ranked
+  with: { query: "select * from input order by a" }
+  input: "a\n5 USD\n10 EUR\n"
+  fails: true
+  message: would not be ranked

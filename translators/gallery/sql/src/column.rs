@@ -14,22 +14,26 @@ use database::real_text;
 use database::rusqlite::types::ValueRef;
 use filter::Failure;
 
-use crate::dates::{Dates, ambiguity, is_iso};
-use crate::times::misordered_times;
+use crate::dates::{Dates, Spelling, ambiguity, is_iso};
 use crate::units::{Amount, is_label, misordered_amount};
-use crate::usage::{Bound, Query, Use};
+use crate::usage::{Bound, Constant, Query, Use};
 use crate::written_date::{BYTES_MAX, Reading, is_overlong_date};
 
 /// A column that consists mostly of overlong dates shows that in its first cells.
 const SAMPLED_CELLS: usize = 100;
 /// Up to so many digits, a whole number fits 64 bits.
 const DIGITS_MAX: usize = 18;
+/// The names of the collations for dates, and for numbers beyond 64 bits.
+pub const DATES: &str = "by_date";
+pub const DIGITS: &str = "by_digits";
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Storage {
     Text,
-    /// Text that sorts as the dates that it stands for.
-    Dates,
+    /// Text that sorts as the dates or times that it stands for.
+    Dates(Spelling),
+    /// Text that sorts as numbers, some of which do not fit 64 bits.
+    Digits,
     Integer,
     Real,
     /// Numbers of that type as text. With the flag, only equal texts are equal.
@@ -70,12 +74,10 @@ impl<'a> Column<'a> {
             Storage::Integer | Storage::Real if column.is_ranked_as_labels(place, uses, query) => {
                 column.storage = Storage::Text
             }
+            Storage::Digits if uses.contains(&Use::Arithmetic) => column.check_text(uses, query)?,
+            Storage::Digits => column.check_numbers(place, uses, query)?,
             Storage::Integer | Storage::Real => {
-                column.skips_placeholders =
-                    uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
-                        && !uses.iter().any(|one| matches!(one, Use::Shown | Use::Text))
-                        && !query.strings().any(is_missing);
-                column.check_strays(place, uses, query)?;
+                column.check_numbers(place, uses, query)?;
                 column.keep_spellings(uses, query);
                 column.writes_points = !column.is_clear_as_written(query);
             }
@@ -103,34 +105,85 @@ impl<'a> Column<'a> {
         !self.parts.is_empty()
     }
 
-    /// Makes a column of written dates sort by date. Fails if the query needs that order, and a date has several readings.
-    pub fn with_dates(mut self, dates: &mut Dates, uses: &[Use], query: &Query) -> Result<Self, Failure> {
+    /// Whether it has dates, and not only times of day.
+    pub fn has_dates(&self) -> bool {
+        matches!(self.storage, Storage::Dates(Spelling::Iso | Spelling::Written))
+    }
+
+    /// The name of its order, if expressions over it can have that order too.
+    pub fn collation(&self) -> Option<&'static str> {
+        match self.storage {
+            Storage::Dates(_) => Some(DATES),
+            Storage::Digits | Storage::Mixed => Some(DIGITS),
+            _ => None,
+        }
+    }
+
+    /// SQL for a constant as this column would store it, if SQLite would read it otherwise: `'$5'` is 5, and 007 is `'007'`.
+    pub fn stored_constant(&self, constant: Constant) -> Option<String> {
+        match (self.storage, constant) {
+            (Storage::Integer | Storage::Real, Constant::String(text)) => {
+                let literal =
+                    self.types().chain([Type::Number('.', "")]).find_map(|kind| kind.literal(text))?;
+                let is_boolean = matches!(&*literal, "true" | "false");
+                Some(if is_boolean { u8::from(literal == "true").to_string() } else { literal.into() })
+            }
+            (Storage::Digits, Constant::Number(text)) => {
+                data::json::is_number(text.as_bytes()).then(|| format!("'{text}'"))
+            }
+            (Storage::Text | Storage::Mixed, Constant::Number(text)) if is_digits(text) => {
+                let is_code =
+                    self.types().any(|kind| kind == Type::Code) && text.len() > 1 && text.starts_with('0');
+                (is_code || number(text).is_none()).then(|| format!("'{text}'"))
+            }
+            _ => None,
+        }
+    }
+
+    /// Makes a column of dates or times sort by time. Fails if the query needs that order, and a date has several readings.
+    pub fn with_dates(
+        mut self,
+        dates: &mut Dates,
+        place: usize,
+        uses: &[Use],
+        query: &Query,
+    ) -> Result<Self, Failure> {
         if self.storage != Storage::Text || uses.iter().all(|one| *one == Use::Shown) {
             return Ok(self);
         }
-        for (table, at) in &self.parts {
-            if dates.learn(table, *at) {
-                self.storage = Storage::Dates;
-            }
+        let spelling = self.parts.iter().filter_map(|(table, at)| dates.learn(table, *at)).max();
+        // Among themselves, days such as 2025-01-15 sort as text, which is faster.
+        let sorts_as_text = spelling == Some(Spelling::Iso)
+            && uses
+                .iter()
+                .all(|one| matches!(one, Use::Shown | Use::Sorted | Use::Grouped | Use::Dated | Use::Text))
+            && self.cells().all(|cell| cell.text.len() == 10 && is_iso(cell.text));
+        if let Some(spelling) = spelling.filter(|_| !sorts_as_text) {
+            self.storage = Storage::Dates(spelling);
+            self.skips_placeholders = (query.takes_extreme(&self.name) || self.is_ranked(place, query))
+                && !query.strings().any(is_missing);
         }
         let is_ordered = |one: &Use| match one {
             Use::Sorted | Use::Bounded => true,
             Use::Matched => query.strings().any(is_iso),
             Use::Other => query.needs_order(),
+            Use::Carried => query.needs_order() && !query.order_losses(&self.name).is_empty(),
             _ => false,
         };
-        if self.storage == Storage::Dates
-            && uses.iter().any(is_ordered)
-            && let Some(text) = self
-                .cells()
-                .map(|cell| cell.text)
-                .chain(query.strings())
+        let needs_days =
+            uses.iter().any(is_ordered) || uses.contains(&Use::Other) && query.strings().any(is_iso);
+        let is_iso_column = self.storage == Storage::Dates(Spelling::Iso);
+        let cells = self.cells().map(|cell| cell.text).filter(|text| !is_iso(text));
+        if self.has_dates()
+            && (needs_days || is_iso_column)
+            && let Some(text) = cells
+                .chain(query.string_constants(&self.name))
                 .find(|text| dates.read(text) == Reading::Ambiguous)
         {
             return Err(Failure::input(ambiguity(text)));
         }
         if uses.iter().any(|one| *one != Use::Matched && is_ordered(one)) {
-            self.check_unreadable_date(dates, query)?;
+            self.check_unreadable_date(dates, place, query)?;
         }
         if self.storage == Storage::Text
             || uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
@@ -141,21 +194,28 @@ impl<'a> Column<'a> {
     }
 
     /// A word sorts after every date, so it would pass for the latest. A query that names the word has dealt with it.
-    fn check_unreadable_date(&self, dates: &Dates, query: &Query) -> Result<(), Failure> {
-        let texts = || self.cells().map(|cell| cell.text);
-        let has_dates = self.storage == Storage::Dates
+    fn check_unreadable_date(&self, dates: &Dates, place: usize, query: &Query) -> Result<(), Failure> {
+        let texts = || self.cells().filter(|cell| self.stored(*cell) != ValueRef::Null).map(|cell| cell.text);
+        let has_dates = matches!(self.storage, Storage::Dates(_))
             || 2 * texts().filter(|text| is_iso(text)).count()
                 > texts().filter(|text| !is_missing(text)).count();
         let is_stray = |text: &&str| {
             !is_iso(text) && dates.read(text) == Reading::NoDate && query.strings().all(|own| own != *text)
         };
-        if has_dates && let Some(text) = texts().find(is_stray) {
+        // A text with digits, such as 15 janv. 2025, would be sorted somewhere among the dates.
+        let has_digit = |text: &&str| text.contains(|letter: char| letter.is_ascii_digit());
+        let strays = || texts().filter(is_stray);
+        if has_dates && let Some(text) = strays().find(has_digit).or_else(|| strays().next()) {
             let message = format!(
                 "{:?} in the column {:?} is not a date, and is sorted and compared as text: correct it, or leave it out with date(nullif(COLUMN, TEXT))",
                 format!("{text:.64}"),
                 self.name
             );
-            return refuse_or_note(message, query.takes_extreme(&self.name));
+            let is_misranked =
+                self.is_ranked(place, query) || has_digit(&text) && query.orders(&self.name, place);
+            let is_filtered = query.has("date") && query.has("null");
+            let refuses = query.takes_extreme(&self.name) || self.has_dates() && is_misranked && !is_filtered;
+            return refuse_or_note(message, refuses);
         } else if texts()
             .filter(|text| !is_missing(text))
             .take(SAMPLED_CELLS)
@@ -207,10 +267,10 @@ impl<'a> Column<'a> {
         let is_figure = cell.text.starts_with(|first: char| first.is_ascii_digit());
         match self.storage {
             _ if cell.form == Form::Null => ValueRef::Null,
-            Storage::Text | Storage::Dates => text,
-            Storage::Integer | Storage::Real | Storage::Spelled(..) if is_blank(cell.text) => ValueRef::Null,
+            Storage::Text => text,
             _ if self.skips_placeholders && !is_figure && is_missing(cell.text.trim()) => ValueRef::Null,
-            Storage::Spelled(..) => text,
+            Storage::Integer | Storage::Real | Storage::Spelled(..) if is_blank(cell.text) => ValueRef::Null,
+            Storage::Spelled(..) | Storage::Dates(_) | Storage::Digits => text,
             storage => match cell.literal().and_then(|literal| number(&literal)) {
                 Some(ValueRef::Integer(whole)) if storage == Storage::Real => ValueRef::Real(whole as f64),
                 other => other.unwrap_or(text),
@@ -227,7 +287,7 @@ impl<'a> Column<'a> {
         }
     }
 
-    fn cells(&self) -> impl Iterator<Item = Cell<'a>> + use<'a> {
+    pub fn cells(&self) -> impl Iterator<Item = Cell<'a>> + use<'a> {
         self.parts
             .clone()
             .into_iter()
@@ -264,6 +324,7 @@ impl<'a> Column<'a> {
         }
         match (has_json_value, is_too_long) {
             (true, _) if has_text || is_too_long => Storage::Mixed,
+            (_, true) if self.types().all(|kind| kind == Type::Number('.', "")) => Storage::Digits,
             (_, true) => Storage::Text,
             _ => storage,
         }
@@ -294,12 +355,16 @@ impl<'a> Column<'a> {
                 kind.literal(text).is_some_and(|literal| literal != text || text.parse::<f64>().is_err())
             })
         };
+        // `rewrite` makes numbers of those that are compared with the column itself.
+        let rewritten = query.string_constants(&self.name);
         let meets_written = uses.iter().any(|one| matches!(one, Use::Matched | Use::Bounded | Use::Other))
-            && query.strings().any(is_written);
+            && query.strings().any(|text| is_written(text) && !rewritten.contains(&text));
+        // The version '1.10' is not 1.1, whereas '$5' is $5.00.
+        let is_version = |text: &str| text.split_once('.').is_some_and(|(a, b)| is_digits(a) && is_digits(b));
         let is_matched = twins.is_some()
             && uses.contains(&Use::Matched)
-            && !self.types().any(|kind| kind == Type::Boolean)
-            && query.strings().any(|text| self.cells().any(|cell| cell.text == text));
+            && self.types().all(|kind| kind == Type::Number('.', ""))
+            && query.strings().any(|text| is_version(text) && self.cells().any(|cell| cell.text == text));
         let needs_text = meets_written || (respelled.is_some() && (is_matched || uses.contains(&Use::Text)));
         let kind = self
             .types()
@@ -360,9 +425,37 @@ impl<'a> Column<'a> {
                 .any(|cell| cell.literal().is_none() && is_label(cell.text) && !is_named(cell, query))
     }
 
+    /// Whether a text in the column would pass for a great value.
+    fn is_ranked(&self, place: usize, query: &Query) -> bool {
+        query.takes_greatest(&self.name, place) || query.compares_by_order(&self.name)
+    }
+
+    /// Fails if a text, of the column or of the query, would be taken for a number. A placeholder becomes NULL instead.
+    fn check_numbers(&mut self, place: usize, uses: &[Use], query: &Query) -> Result<(), Failure> {
+        let is_needed = self.is_ranked(place, query) || uses.contains(&Use::Arithmetic);
+        let is_unseen = uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
+            && !uses.iter().any(|one| matches!(one, Use::Shown | Use::Text));
+        self.skips_placeholders = (is_unseen
+            || is_needed && !query.has("typeof") && !query.redefines(&self.name))
+            && !query.strings().any(is_missing);
+        let is_unfit = |text: &&str| {
+            query.ranks(text)
+                && text.contains(|letter: char| letter.is_ascii_digit())
+                && !is_iso(text)
+                && text.parse::<f64>().is_err()
+                && self.types().chain([Type::Number('.', "")]).all(|kind| kind.literal(text).is_none())
+        };
+        if let Some(text) = query.string_constants(&self.name).into_iter().find(is_unfit) {
+            return Err(Failure::input(format!(
+                "'{text:.40}' in the query is not a number like those of the column {:?}: write a plain number, such as 1234.5",
+                self.name
+            )));
+        }
+        self.check_strays(place, uses, query)
+    }
+
     fn check_strays(&self, place: usize, uses: &[Use], query: &Query) -> Result<(), Failure> {
-        let is_ranked =
-            query.takes_greatest(&self.name, place) || query.bounds(&self.name, Bound::QuotedNumber);
+        let is_ranked = self.is_ranked(place, query);
         if !is_ranked && !uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared | Use::Other)) {
             return Ok(());
         }
@@ -449,7 +542,11 @@ impl<'a> Column<'a> {
         let texts = || self.cells().filter(|cell| cell.literal().is_none()).map(|cell| cell.text);
         let amount = match self.storage {
             _ if !query.orders(name, place) => None,
-            Storage::Text => misordered_amount(self.cells().map(|cell| cell.text)),
+            Storage::Text => {
+                let bounds =
+                    query.string_constants(name).into_iter().filter(|text| Amount::parse(text).is_some());
+                misordered_amount(self.cells().map(|cell| cell.text).chain(bounds))
+            }
             // Among numbers, one such amount is enough: it would rank above them all.
             _ => texts()
                 .filter(|text| query.strings().all(|own| own != *text))
@@ -466,15 +563,14 @@ impl<'a> Column<'a> {
         Ok(self)
     }
 
-    /// Fails if the query ranks times of day, which as text put `9:05` after `14:00`.
-    pub fn check_time_order(self, place: usize, query: &Query) -> Result<Self, Failure> {
+    /// Fails if the query looks for empty fields in a way that finds none.
+    pub fn check_empty_text(self, query: &Query) -> Result<Self, Failure> {
         let name = &self.name;
-        if self.storage == Storage::Text
-            && query.orders(name, place)
-            && let Some((early, late)) = misordered_times(self.cells().map(|cell| cell.text), query)
-        {
+        let has =
+            |form: Form| self.parts.iter().any(|(table, at)| table.column(*at).any(|cell| cell.form == form));
+        if query.seeks_empty_text(name) && has(Form::Null) && has(Form::Field) {
             return Err(Failure::input(format!(
-                "The column {name:?} has times, which are text, so {early:?} would be ranked after {late:?}: write time({name:?}) and constants like '09:05:00', or cast({name:?} as text) for the order of texts"
+                "The empty fields of the column {name:?} are NULL, which does not equal '': write {name:?} is null"
             )));
         }
         Ok(self)
@@ -503,15 +599,20 @@ impl<'a> Column<'a> {
     /// Fails if the query asks what lies before or after a date, and would get the answer from the spelling.
     pub fn check_date_bounds(self, dates: &Dates, query: &Query) -> Result<Self, Failure> {
         let name = &self.name;
-        if self.storage == Storage::Dates && query.misreads_dates(name) {
+        if let Some(date) = query.unquoted_date(name).filter(|_| self.has_dates()) {
+            return Err(Failure::input(format!("Without quotes, {date} is a subtraction: write '{date}'")));
+        }
+        let is_written = self.storage == Storage::Dates(Spelling::Written);
+        if is_written && query.has_iso_pattern(name) || self.has_dates() && query.subtracts_from_choice(name)
+        {
             return Err(Failure::input(format!(
                 "Inside an expression, the dates of the column {name:?} are plain text: write date({name:?}) there, or julianday({name:?}) to count days"
             )));
         }
         // The start of an ISO date, such as 2025-01, sorts in the right place.
-        let is_date = |text: &str| match dates.read(text) {
-            Reading::Date(_) if self.storage == Storage::Dates => true,
-            _ => matches!(text.as_bytes(), [b'0'..=b'9', _, _, b'0'..=b'9', b'-', ..]),
+        let is_date = |text: &str| {
+            matches!(text.as_bytes(), [b'0'..=b'9', _, _, b'0'..=b'9', b'-', ..])
+                || self.has_dates() && matches!(dates.read(text), Reading::Date(_))
         };
         let is_unfit = |cell: &Cell| {
             self.stored(*cell) != ValueRef::Null && !is_date(cell.text) && !is_named(*cell, query)
@@ -542,14 +643,39 @@ pub fn refuse_or_note(message: String, refuses: bool) -> Result<(), Failure> {
 
 /// The order of `Storage::Spelled`. Texts come after numbers, as in SQLite.
 pub fn compare_spelled(kind: Type, is_exact: bool, a: &str, b: &str) -> Ordering {
-    let value = |text: &str| match number(&kind.literal(text)?)? {
-        ValueRef::Integer(whole) => Some((whole as f64, whole)),
-        real => real.as_f64().ok().map(|real| (real, real as i64)),
+    // A constant of the query has a decimal point, whatever the cells have.
+    let value = |text| {
+        let literal = kind.literal(text).or_else(|| Type::Number('.', "").literal(text))?;
+        let real = if kind == Type::Boolean && literal.starts_with(['t', 'f']) {
+            f64::from(u8::from(literal == "true"))
+        } else {
+            literal.parse::<f64>().ok()?
+        };
+        Some((real, literal))
     };
+    let is_whole = |text: &str| is_digits(text) && !text.starts_with('0');
+    if is_whole(a) && is_whole(b) {
+        return (a.len(), a).cmp(&(b.len(), b));
+    }
     match (value(a), value(b)) {
-        (Some(x), Some(y)) if x != y || !is_exact => x.partial_cmp(&y).unwrap_or(Ordering::Equal),
+        (Some((x, long_x)), Some((y, long_y))) => {
+            let by_digits = || match digits_of(&long_x).zip(digits_of(&long_y)) {
+                Some((first, second)) if x < 0.0 => second.cmp(&first),
+                Some((first, second)) => first.cmp(&second),
+                None => Ordering::Equal,
+            };
+            let order = x.partial_cmp(&y).unwrap_or(Ordering::Equal).then_with(by_digits);
+            if is_exact { order.then_with(|| a.cmp(b)) } else { order }
+        }
         (x, y) => (x.is_none(), a).cmp(&(y.is_none(), b)),
     }
+}
+
+/// Orders numbers of one sign that round to the same double. None for one with an exponent.
+fn digits_of(literal: &str) -> Option<(usize, &str, &str)> {
+    let unsigned = literal.trim_start_matches('-');
+    let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, "0"));
+    (is_digits(whole) && is_digits(fraction)).then(|| (whole.len(), whole, fraction.trim_end_matches('0')))
 }
 
 /// None beyond 64 bits: such a number stays text, and keeps its digits.

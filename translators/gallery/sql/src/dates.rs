@@ -1,5 +1,6 @@
 //! What the input's dates mean. Cells keep their text, so comparisons and date functions look their dates up here.
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::collections::{BTreeSet, HashMap};
 
@@ -7,7 +8,18 @@ use data::Table;
 use data::types::{Type, is_missing};
 use filter::Failure;
 
+use crate::instant::Instant;
 use crate::written_date::{ORDERS, Order, Reading, read, to_iso};
+
+/// How a column writes its dates.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Spelling {
+    /// Times of day alone.
+    Times,
+    /// All begin like 2025-01-15.
+    Iso,
+    Written,
+}
 
 #[derive(Clone)]
 pub struct Dates {
@@ -26,19 +38,25 @@ impl Dates {
         Ok(Self { given, known: HashMap::new() })
     }
 
-    /// Reads one file's column, in which 13/02/2025 shows that 01/02/2025 is in February. Returns whether the column consists
-    /// mostly of dates, and some are in a form that does not sort as text.
-    pub fn learn(&mut self, table: &Table, column: usize) -> bool {
+    /// Reads one file's column, in which 13/02/2025 shows that 01/02/2025 is in February. None unless the column consists
+    /// mostly of dates, or wholly of times.
+    pub fn learn(&mut self, table: &Table, column: usize) -> Option<Spelling> {
         if table.types[column] != Type::Text {
-            return false;
+            return None;
         }
         let cells = || table.column(column).map(|cell| cell.text).filter(|text| !is_missing(text));
-        let written: BTreeSet<&str> = cells().filter(|text| !is_iso(text) && may_be_date(text)).collect();
+        if cells().next().is_some() && cells().all(is_like_time) {
+            let times: BTreeSet<&str> = cells().collect();
+            let readings = times
+                .into_iter()
+                .map(|text| Some((text.to_owned(), Reading::Date(to_iso(text, Order::DayFirst)?))));
+            self.known.extend(readings.collect::<Option<Vec<_>>>()?);
+            return Some(Spelling::Times);
+        }
+        let is_strict = |text: &str| is_iso(text) && Instant::parse(text).is_some();
+        let written: BTreeSet<&str> = cells().filter(|text| !is_strict(text) && may_be_date(text)).collect();
         let written: BTreeSet<&str> =
             written.into_iter().filter(|text| self.read_alone(text) != Reading::NoDate).collect();
-        if written.is_empty() {
-            return false;
-        }
         let fits_all = |order: &Order| written.iter().all(|text| to_iso(text, *order).is_some());
         let fitting: Vec<Order> = ORDERS.iter().map(|(_, order)| *order).filter(fits_all).collect();
         for text in &written {
@@ -52,7 +70,10 @@ impl Dates {
                 *known = Reading::Ambiguous;
             }
         }
-        2 * cells().filter(|text| is_iso(text) || written.contains(text)).count() > cells().count()
+        let count = cells().filter(|text| is_strict(text) || written.contains(text)).count();
+        let spelling =
+            if written.iter().all(|text| is_iso(text)) { Spelling::Iso } else { Spelling::Written };
+        (2 * count > cells().count()).then_some(spelling)
     }
 
     pub fn read(&self, text: &str) -> Reading {
@@ -61,11 +82,30 @@ impl Dates {
 
     /// The order of a column of dates.
     pub fn compare(&self, a: &str, b: &str) -> Ordering {
-        let key = |text: &str| match self.read(text) {
-            Reading::Date(iso) => iso,
-            _ => text.to_owned(),
-        };
-        key(a).cmp(&key(b))
+        if a.len() == 10 && b.len() == 10 && is_iso(a) && is_iso(b) {
+            return a.cmp(b);
+        }
+        if let (Some(a), Some(b)) = (Instant::parse(a), Instant::parse(b)) {
+            return a.compare(&b);
+        }
+        Instant::of(&self.iso(a)).compare(&Instant::of(&self.iso(b)))
+    }
+
+    pub fn has_ambiguous(&self) -> bool {
+        self.known.values().any(|reading| *reading == Reading::Ambiguous)
+    }
+
+    /// The text itself if it is no date, or has several readings.
+    pub fn iso<'a>(&'a self, text: &'a str) -> Cow<'a, str> {
+        match self.known.get(text) {
+            Some(Reading::Date(iso)) => iso.into(),
+            None if Instant::parse(text).is_none()
+                && let Reading::Date(iso) = self.read_alone(text) =>
+            {
+                iso.into()
+            }
+            _ => text.into(),
+        }
     }
 
     fn read_alone(&self, text: &str) -> Reading {
@@ -89,6 +129,14 @@ pub fn ambiguity(text: &str) -> String {
 /// Whether it begins like 2025-01-15.
 pub fn is_iso(text: &str) -> bool {
     matches!(text.as_bytes(), [b'0'..=b'9', _, _, _, b'-', _, _, b'-', _, b'0'..=b'9', ..])
+}
+
+/// A score such as 2:1 is no time.
+fn is_like_time(text: &str) -> bool {
+    let parts = text.trim().split_once(':');
+    parts.is_some_and(|(hour, rest)| {
+        hour.len() <= 2 && matches!(rest.as_bytes(), [b'0'..=b'9', b'0'..=b'9', ..])
+    })
 }
 
 /// A quick test, which also keeps out a version such as 1.2.10 and a time of day.

@@ -5,11 +5,12 @@ mod date_checks;
 mod date_functions;
 mod dates;
 mod inputs;
+mod instant;
 mod reads;
 mod result;
+mod rewrite;
 mod tables;
 mod temporary_files;
-mod times;
 mod units;
 mod usage;
 mod written_date;
@@ -64,9 +65,14 @@ fn main() -> ExitCode {
             date_checks::check(&words, &columns, &dates)?;
             date_functions::register(&connection, &dates, &words).map_err(Failure::input)?;
             let explain = |error| explain(error, &columns);
-            let mut statements = Batch::new(&connection, query);
-            while let Some(mut statement) = statements.next().map_err(explain)? {
-                let origins = Origins::new(&statement, &columns, &words);
+            let rewritten = rewrite::rewrite(&words, &columns);
+            let mut originals = Batch::new(&connection, query);
+            let mut statements = Batch::new(&connection, &rewritten);
+            while let Some(original) = originals.next().map_err(explain)? {
+                let origins = Origins::new(&original, &columns, &words);
+                // A pragma may act when it is compiled, so only a changed query is compiled twice.
+                let changed = if rewritten == query { None } else { statements.next().map_err(explain)? };
+                let mut statement = changed.unwrap_or(original);
                 if statement.column_count() == 0 {
                     statement.raw_execute().map_err(explain)?;
                 } else if is_json {

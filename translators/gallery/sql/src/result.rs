@@ -15,6 +15,8 @@ use crate::usage::Query;
 
 /// The input's column for each of the result's.
 pub struct Origins<'a> {
+    /// The result's header.
+    names: Vec<String>,
     columns: Vec<Option<&'a Column<'a>>>,
     /// SQLite names the column of one side of a union, whose `$` or `true` must not go to the other.
     is_unsure: bool,
@@ -27,7 +29,8 @@ impl<'a> Origins<'a> {
                 shown.table_name() == Some(column.table) && shown.origin_name() == Some(&column.name)
             })
         });
-        Self { columns: columns.collect(), is_unsure: query.has("union") }
+        let names = statement.column_names().into_iter().map(String::from).collect();
+        Self { names, columns: columns.collect(), is_unsure: query.has("union") }
     }
 
     fn cell(&self, column: usize, value: ValueRef) -> Option<Cell<'a>> {
@@ -44,12 +47,23 @@ pub fn write_csv(
     guards: bool,
     explain: impl Fn(Error) -> Failure,
 ) -> Result<(), Failure> {
-    database::write_csv(statement, output, guards, explain, |csv: &mut CsvWriter<_>, column, value| {
-        match origins.columns[column].zip(origins.cell(column, value)) {
-            Some((origin, cell)) => csv.value(origin.spelling(cell).as_bytes()),
-            None => write_cell(csv, value),
+    let mut csv = CsvWriter::new(output, guards).like_sqlite();
+    for name in &origins.names {
+        csv.text(name.as_bytes())?;
+    }
+    csv.end_row()?;
+    let mut rows = statement.raw_query();
+    while let Some(row) = rows.next().map_err(&explain)? {
+        for (column, origin) in origins.columns.iter().enumerate() {
+            let value = row.get_ref(column).map_err(&explain)?;
+            match origin.zip(origins.cell(column, value)) {
+                Some((origin, cell)) => csv.value(origin.spelling(cell).as_bytes()),
+                None => write_cell(&mut csv, value),
+            }?;
         }
-    })
+        csv.end_row()?;
+    }
+    Ok(())
 }
 
 /// An array with one row a line, as csv2json writes it.
@@ -59,7 +73,7 @@ pub fn write_json(
     output: &mut Output,
     explain: impl Fn(Error) -> Failure,
 ) -> Result<(), Failure> {
-    let names = distinct(statement.column_names());
+    let names = distinct(origins.names.iter().map(String::as_str));
     let keys: Vec<Value> = names.into_iter().map(Value::from).collect();
     let mut rows = statement.raw_query();
     let mut separator = "";

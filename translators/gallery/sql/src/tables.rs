@@ -3,12 +3,13 @@
 
 use std::collections::{HashMap, HashSet};
 
+use data::types::Type;
 use data::{Columns, Table};
 use database::quoted;
 use database::rusqlite::{self, Connection, params_from_iter};
 use filter::Failure;
 
-use crate::column::{Column, Storage, compare_spelled};
+use crate::column::{Column, DATES, DIGITS, Storage, compare_spelled};
 use crate::dates::Dates;
 use crate::inputs::Files;
 use crate::reads::Reads;
@@ -50,9 +51,9 @@ pub fn load<'a>(
         }
         Column::new(table, name, place, parts, &uses, query)?
             .check_amount_order(place, query)?
-            .check_time_order(place, query)?
+            .check_empty_text(query)?
             .check_number_bounds(query)?
-            .with_dates(dates, &uses, query)?
+            .with_dates(dates, place, &uses, query)?
             .check_date_bounds(dates, query)
     });
     let columns: Vec<Column> = columns.collect::<Result<_, _>>()?;
@@ -93,25 +94,25 @@ fn places_of(file: &Table, all: &mut Columns) -> Vec<usize> {
 
 /// A declared type makes SQLite convert the other side of a comparison.
 fn create(connection: &Connection, table: &str, columns: &[Column], dates: &Dates) -> rusqlite::Result<()> {
+    // Each table replaces it, so that it knows the dates of all.
+    let dates = dates.clone();
+    connection.create_collation(DATES, move |a, b| dates.compare(a, b))?;
+    connection.create_collation(DIGITS, |a, b| compare_spelled(Type::Number('.', ""), false, a, b))?;
     let mut declarations = Vec::new();
     for (at, column) in columns.iter().enumerate() {
-        let collation = format!("{table} {at}");
+        let collation = column.collation().map_or_else(|| format!("{table} {at}"), String::from);
         let collated = format!("text collate {}", quoted(&collation));
         let declared = match column.storage {
             Storage::Text => "text",
             Storage::Integer => "integer",
             Storage::Real => "real",
-            Storage::Mixed => "",
+            Storage::Mixed => &format!("collate {DIGITS}"),
             Storage::Spelled(kind, is_exact) => {
                 connection
                     .create_collation(&*collation, move |a, b| compare_spelled(kind, is_exact, a, b))?;
                 &collated
             }
-            Storage::Dates => {
-                let dates = dates.clone();
-                connection.create_collation(&*collation, move |a, b| dates.compare(a, b))?;
-                &collated
-            }
+            Storage::Dates(_) | Storage::Digits => &collated,
         };
         declarations.push(format!("{} {declared}", quoted(&column.name)));
     }

@@ -5,9 +5,10 @@ use data::types::{Type, is_missing};
 /// More letters are rather a word, as in an address.
 const UNIT_LETTERS_MAX: usize = 3;
 /// These letters are a unit in any company. Others may be part of a name, as in 12a, 2XL, 1012 AB or 6.06 LTS.
-const MEASURES: [&str; 28] = [
+const MEASURES: [&str; 41] = [
     "k", "K", "M", "mg", "g", "kg", "t", "lb", "lbs", "oz", "mm", "cm", "m", "km", "ml", "l", "ms", "s",
-    "min", "h", "kB", "KB", "MB", "GB", "TB", "TL", "kr", "zł",
+    "min", "h", "kB", "KB", "MB", "GB", "TB", "TL", "kr", "zł", "Kč", "USD", "EUR", "GBP", "CHF", "JPY",
+    "CNY", "INR", "CAD", "AUD", "SEK", "NOK", "DKK",
 ];
 
 #[derive(Clone, Copy)]

@@ -2,8 +2,12 @@
 
 mod bounds;
 mod date_uses;
+mod operands;
+
+use std::ops::Range;
 
 pub use bounds::Bound;
+pub use operands::Constant;
 
 const TEXT_FUNCTIONS: [&str; 12] = [
     "length",
@@ -51,10 +55,15 @@ pub enum Use {
 pub struct Query {
     /// In lower case, but for strings. A string keeps its first quote, and a quoted name has `"` before it.
     tokens: Vec<String>,
+    /// Where each token is in `sql`.
+    spans: Vec<Range<usize>>,
+    sql: String,
 }
 
 impl Query {
-    pub fn new(mut sql: &str) -> Self {
+    pub fn new(whole: &str) -> Self {
+        let mut sql = whole;
+        let mut spans = Vec::new();
         let is_in_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '_' || !letter.is_ascii();
         let mut tokens: Vec<String> = Vec::new();
         while let Some(first) = sql.chars().next() {
@@ -87,8 +96,10 @@ impl Query {
                 '"' | '`' | '[' => tokens.push(format!("\"{}", inside().to_ascii_lowercase())),
                 _ => tokens.push(token.to_ascii_lowercase()),
             }
+            let end = whole.len() - sql.len();
+            spans.resize(tokens.len(), end - length..end);
         }
-        Self { tokens }
+        Self { tokens, spans, sql: whole.into() }
     }
 
     pub fn has(&self, word: &str) -> bool {
@@ -189,7 +200,8 @@ impl Query {
                 ["union", "table", "insert"].iter().any(|word| self.has(word)).then_some(Use::Carried),
             );
         }
-        uses.extend(self.has("natural").then_some(Use::Other));
+        let matches_rows = uses.contains(&Use::Shown) && (self.has("intersect") || self.has("except"));
+        uses.extend((matches_rows || self.has("natural")).then_some(Use::Other));
         uses
     }
 

@@ -121,14 +121,17 @@ fn checked_day(year: &str, month: &str, day: &str) -> Option<String> {
         _ => return None,
     };
     let month = up_to(12, month)?;
-    let days = match month {
+    let day = up_to(days_in(year, month), day)?;
+    (month > 0 && day > 0).then(|| format!("{year:04}-{month:02}-{day:02}"))
+}
+
+pub fn days_in(year: u32, month: u32) -> u32 {
+    match month {
         2 if year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) => 29,
         2 => 28,
         4 | 6 | 9 | 11 => 30,
         _ => 31,
-    };
-    let day = up_to(days, day)?;
-    (month > 0 && day > 0).then(|| format!("{year:04}-{month:02}-{day:02}"))
+    }
 }
 
 fn time_of_day(text: &str) -> Option<String> {

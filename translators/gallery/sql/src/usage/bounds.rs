@@ -4,15 +4,11 @@ use super::{ORDERINGS, Query, is_number};
 use crate::dates::is_iso;
 
 const ISO_DATES: [&str; 4] = ["date", "datetime", "current_date", "current_timestamp"];
-/// Their result is one of their arguments, as plain text.
-const CHOOSING_FUNCTIONS: [&str; 5] = ["min", "max", "coalesce", "ifnull", "nullif"];
 const BEFORE_SIDE: [&str; 10] = ["select", "where", "having", "on", "when", "and", "or", "not", "(", ","];
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Bound {
     Number,
-    /// A number in quotes, which a column of numbers takes for a number too.
-    QuotedNumber,
     Date,
 }
 
@@ -22,13 +18,18 @@ impl Query {
         self.mentions(column).any(|at| self.bound_of(at, at) == Some(bound))
     }
 
-    /// Whether written dates in the column would surely be taken for plain text, as in `min(COLUMN) < date('now')`.
-    pub fn misreads_dates(&self, column: &str) -> bool {
+    /// Whether the column is matched with the start of an ISO date, as in `COLUMN like '2025-01%'`.
+    pub fn has_iso_pattern(&self, column: &str) -> bool {
         self.mentions(column).any(|at| {
-            let is_iso_pattern = ["like", "glob"].contains(&self.at(at + 1))
-                && matches!(self.at(at + 2).as_bytes(), [b'\'', b'0'..=b'9', _, _, b'0'..=b'9', b'-', ..]);
-            is_iso_pattern || self.is_argument(at) && self.misreads_choice(at)
+            ["like", "glob"].contains(&self.at(at + 1))
+                && matches!(self.at(at + 2).as_bytes(), [b'\'', b'0'..=b'9', _, _, b'0'..=b'9', b'-', ..])
         })
+    }
+
+    /// Whether it subtracts from one of the column's values, as in `max(COLUMN) - min(COLUMN)`.
+    pub fn subtracts_from_choice(&self, column: &str) -> bool {
+        let mut choices = self.mentions(column).map(|at| self.choice_around(at));
+        choices.any(|(first, last)| first != last && self.at(last + 1) == "-")
     }
 
     /// Whether it asks for the column's least or greatest value.
@@ -50,13 +51,20 @@ impl Query {
     /// Whether it sorts by the column itself, compares it by order, or asks for its least or greatest value.
     /// `place` is the column's number in `select *`, from 1.
     pub fn orders(&self, column: &str, place: usize) -> bool {
-        let is_compared = |at: usize| {
-            self.is_whole_side(at)
-                && (ORDERINGS.contains(&self.before(at)) || ORDERINGS.contains(&self.at(at + 1)))
-        };
         !self.sort_keys(column, place).is_empty()
             || self.takes_extreme(column)
-            || !self.is_hidden(&self.names_of(column)) && self.mentions(column).any(is_compared)
+            || self.compares_by_order(column)
+    }
+
+    /// Whether the column itself is one side of `<`, `between` or the like, whatever the other side is.
+    pub fn compares_by_order(&self, column: &str) -> bool {
+        let is_compared = |at: usize| {
+            let after = self.at(at + 1 + usize::from(self.at(at + 1) == "not"));
+            let is_upper_end = self.before(at) == "and" && self.at(at.wrapping_sub(3)) == "between";
+            self.is_whole_side(at)
+                && (ORDERINGS.contains(&self.before(at)) || ORDERINGS.contains(&after) || is_upper_end)
+        };
+        !self.is_hidden(&self.names_of(column)) && self.mentions(column).any(is_compared)
     }
 
     /// Whether it asks for the column's greatest values, by `max` or by `order by COLUMN desc limit`.
@@ -120,18 +128,6 @@ impl Query {
         })
     }
 
-    fn misreads_choice(&self, at: usize) -> bool {
-        let (start, function) = self.context(at);
-        let end = (at..self.tokens.len()).find(|end| self.at(*end) == ")" && self.context(*end).0 == start);
-        let Some(end) = end.filter(|_| CHOOSING_FUNCTIONS.contains(&function)) else { return false };
-        let is_sorted = ["min", "max"].contains(&function)
-            && self.has("order")
-            && self.is_flat()
-            && ["select", "by"].contains(&self.context(start).1)
-            && !self.is_only_shown(start, end);
-        is_sorted || self.at(end + 1) == "-" || self.bound_of(start, end) == Some(Bound::Date)
-    }
-
     /// Whether a subquery gives the column's name to something else, such as its cleaned values.
     pub fn redefines(&self, column: &str) -> bool {
         let names = [column.to_ascii_lowercase()];
@@ -140,13 +136,14 @@ impl Query {
                 .any(|at| self.is_named(at, &names) && ["as", ")", "end"].contains(&self.before(at)))
     }
 
-    fn mentions(&self, column: &str) -> impl Iterator<Item = usize> {
+    pub(super) fn mentions(&self, column: &str) -> impl Iterator<Item = usize> {
         let names = if self.redefines(column) { Vec::new() } else { self.names_of(column) };
         (0..self.tokens.len()).filter(move |at| self.is_named(*at, &names))
     }
 
     /// Where the other side begins, if the tokens from `first` to `last` are a whole side of a comparison by order.
     fn other_side(&self, first: usize, last: usize) -> Option<usize> {
+        let last = last + usize::from(self.at(last + 1) == "not");
         let after = self.at(last + 1);
         if BEFORE_SIDE.contains(&self.before(first)) && ORDERINGS.contains(&after) {
             Some(last + 2)
@@ -165,9 +162,7 @@ impl Query {
         if ISO_DATES.contains(&token) && is_call || token.strip_prefix('\'').is_some_and(is_iso) {
             return Some(Bound::Date);
         }
-        if token.strip_prefix('\'').is_some_and(|text| text.parse::<f64>().is_ok()) {
-            return Some(Bound::QuotedNumber);
-        }
-        is_number(token).then_some(Bound::Number)
+        let unsigned = if token == "-" { self.at(other + 1) } else { token };
+        is_number(unsigned).then_some(Bound::Number)
     }
 }

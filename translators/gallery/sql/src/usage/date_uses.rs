@@ -1,8 +1,9 @@
 //! The uses of a written date, such as 31.12.2024, in which SQLite is known to treat it as a date.
 //!
-//! Only the column itself has the collation that orders by date. Every expression over it, even `max(day)`, is plain text.
+//! The column has the collation that orders by date, and `rewrite` extends it to `max(day)` and the like. Other expressions
+//! over it are plain text.
 
-use super::{DATE_FUNCTIONS, EQUALITIES, ORDERINGS, Query, is_number};
+use super::{DATE_FUNCTIONS, EQUALITIES, ORDERINGS, Query};
 
 /// Their result is one of their arguments, or a cleaned copy, which a date function can still read.
 const PASSING_FUNCTIONS: &[&str] = &[
@@ -25,8 +26,33 @@ const PASSING_FUNCTIONS: &[&str] = &[
 ];
 const BEFORE_CONDITION: &[&str] = &["select", "where", "having", "on", "when", "and", "or", "not", "(", ","];
 const AFTER_EXPRESSION: &[&str] = &[
-    "", ";", ",", ")", "from", "as", "and", "or", "where", "group", "having", "order", "limit", "then",
-    "asc", "desc", "nulls", "rows", "union", "join", "left", "inner",
+    "",
+    ";",
+    ",",
+    ")",
+    "from",
+    "as",
+    "and",
+    "or",
+    "where",
+    "group",
+    "having",
+    "order",
+    "limit",
+    "then",
+    "asc",
+    "desc",
+    "nulls",
+    "rows",
+    "union",
+    "join",
+    "left",
+    "inner",
+    "cross",
+    "else",
+    "end",
+    "intersect",
+    "except",
 ];
 
 impl Query {
@@ -57,11 +83,24 @@ impl Query {
             .collect()
     }
 
+    /// Whether that string is compared with the result of `date()` or `datetime()`.
+    pub fn compares_with_iso(&self, string: &str) -> bool {
+        let places = (0..self.tokens.len()).filter(|at| self.at(*at).strip_prefix('\'') == Some(string));
+        places.filter_map(|at| self.compared_with(at)).any(|other| {
+            let start = if self.at(other) == ")" { self.context(other).0 } else { other };
+            ["date", "datetime"].contains(&self.at(start)) && self.at(start + 1) == "("
+        })
+    }
+
     fn is_date_use(&self, at: usize, dated: &[String]) -> bool {
         let before = self.before(at);
         let after = self.at(at + 1);
         let is_alias = ["as", ")", "end"].contains(&before) || self.is_named(at.wrapping_sub(1), dated);
-        if is_alias || self.is_read_as_date(at) || ["isnull", "notnull"].contains(&after) {
+        if is_alias
+            || self.is_read_as_date(at)
+            || self.is_chosen(at)
+            || ["isnull", "notnull"].contains(&after)
+        {
             return true;
         }
         if let Some(other) = self.compared_with(at) {
@@ -72,13 +111,12 @@ impl Query {
         match self.context(at).1 {
             "select" | "by" | "returning" => self.starts_item(at) && ends,
             "count" | "using" | "group_concat" | "json_object" => self.is_argument(at),
-            "min" | "max" => before == "(" && after == ")" && self.is_only_shown(at - 2, at + 1),
             _ => false,
         }
     }
 
     /// Whether the token reaches a date function, perhaps through functions such as `trim`.
-    fn is_read_as_date(&self, at: usize) -> bool {
+    pub(super) fn is_read_as_date(&self, at: usize) -> bool {
         let (mut start, mut function) = self.context(at);
         let mut has_collation = true;
         while PASSING_FUNCTIONS.contains(&function) {
@@ -92,32 +130,8 @@ impl Query {
         DATE_FUNCTIONS.contains(&function) && (self.is_argument(at) || (is_joined && has_collation))
     }
 
-    /// Whether these tokens are a whole column of the final result, to which no alias or number refers.
-    pub(super) fn is_only_shown(&self, first: usize, last: usize) -> bool {
-        let is_selected = |at: usize| self.context(at) == (0, "select");
-        if !is_selected(first) || !self.starts_item(first) || (self.has("union") && self.has("order")) {
-            return false;
-        }
-        let ends_item = |at: usize| [",", "from"].contains(&self.at(at));
-        let commas = (0..first).filter(|at| self.at(*at) == "," && is_selected(*at)).count();
-        let ordinal = (commas + 1).to_string();
-        let follows_star = (0..first).any(|at| self.at(at) == "*" && self.starts_item(at));
-        let mut aliases = Vec::new();
-        if !ends_item(last + 1) {
-            let alias = last + 1 + usize::from(self.at(last + 1) == "as");
-            if !ends_item(alias + 1) {
-                return false;
-            }
-            aliases.push(self.at(alias).trim_start_matches(['"', '\'']).to_ascii_lowercase());
-        }
-        !(last..self.tokens.len()).skip_while(|at| self.at(*at) != "from").any(|at| {
-            let is_ordinal = self.at(at) == ordinal || (follows_star && is_number(self.at(at)));
-            self.is_named(at, &aliases) || (is_ordinal && self.context(at).1 == "by")
-        })
-    }
-
     /// If the token is a whole side of a comparison, the position of the nearest token of the other side.
-    fn compared_with(&self, at: usize) -> Option<usize> {
+    pub(super) fn compared_with(&self, at: usize) -> Option<usize> {
         let compares = |word: &str| EQUALITIES.contains(&word) || ORDERINGS.contains(&word) || word == "in";
         let next = at + 1 + usize::from(self.at(at + 1) == "not");
         if BEFORE_CONDITION.contains(&self.before(at)) && compares(self.at(next)) {
@@ -151,10 +165,6 @@ impl Query {
             }
         }
         (0, "")
-    }
-
-    fn is_compared_with(&self, at: usize, columns: &[String]) -> bool {
-        self.compared_with(at).is_some_and(|other| self.is_named(other, columns))
     }
 
     fn is_string(&self, at: usize) -> bool {
