@@ -10,11 +10,15 @@ export const Access = { NONE: 0, PASS: 1, READ: 2, WRITE: 3 } as const;
 export function accessAt(scopes: Scopes, path: string): number {
   let access: number = Access.NONE;
   for (const scope of scopes) {
-    if (scope.skipsHidden && isWithin(path, scope.path) && path.includes("/.", scope.path.length)) continue;
+    if (scope.skipsHidden && isHiddenBelow(path, scope.path)) continue;
     if (isWithin(path, scope.path)) access = Math.max(access, scope.write ? Access.WRITE : Access.READ);
     else if (isWithin(scope.path, path)) access = Math.max(access, Access.PASS);
   }
   return access;
+}
+
+function isHiddenBelow(path: string, top: string): boolean {
+  return isWithin(path, top) && path.includes("/.", top === "/" ? 0 : top.length);
 }
 
 /** An event as seen from within scopes. A rename across their border is a creation or a removal. */
