@@ -3,6 +3,7 @@ import { O, OTHERS_CHANGE_XATTR } from "../../../9p/mod.ts";
 import { call, type Dentry, dump, file, get, mkdir, now, put, rewrite, walk } from "../testing/fixture.ts";
 import { type Pair, type Side, withPair } from "../testing/pair.ts";
 import type { Handle } from "../volume.ts";
+import { OpenFiles } from "./open_files.ts";
 
 /** Enough of SQLite's headers to be taken for its files. */
 const ROLLBACK = "SQLite format 3\0..\x01\x01";
@@ -345,3 +346,25 @@ Deno.test("open files: a conflict file that was removed while it was open comes 
     for (const descriptor of opened) descriptor.write("2").close();
     assert.deepEqual(await meet(pair), ["lost = BBB", "lost.conflict = A2"]);
   }));
+
+Deno.test("open files: a file is protected from merges until its last writer closes it", () => {
+  const files = new OpenFiles({});
+  const dentry = { inode: { ino: 7, nlink: 0 }, name: "f", path: "/f" };
+  const reader = { writes: false, append: false };
+  const appender = { writes: true, append: true };
+  const writer = { writes: true, append: false };
+  const use = () => files.uses().get(7);
+  for (const descriptor of [reader, appender, writer]) files.opened(dentry, descriptor);
+  assert.equal(use(), "unused");
+  files.beforeWriting(dentry, "me");
+  files.closed(dentry, reader);
+  assert.equal(use(), "private");
+  files.closed(dentry, writer);
+  assert.equal(use(), "shared");
+  assert.ok(files.hasWriter(dentry.inode));
+  files.checkCurrent(dentry, true);
+  files.closed(dentry, appender);
+  assert.equal(use(), undefined);
+  assert.ok(!files.hasWriter(dentry.inode));
+  assert.throws(() => files.checkCurrent(dentry, true), { code: "ESTALE" });
+});
