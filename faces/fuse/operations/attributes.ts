@@ -212,7 +212,7 @@ function notNow(): never {
   throw new NineError("EOPNOTSUPP", "The server is away, so the extended attributes are unknown");
 }
 
-function changeOf(wanted: ReturnType<typeof abi.setattr_in.read>, principals: Principals): Change {
+export function changeOf(wanted: ReturnType<typeof abi.setattr_in.read>, principals: Principals): Change {
   const { valid } = wanted;
   const change: Change = {};
   if (valid & Fattr.MODE) change.mode = wanted.mode & 0o7777;
@@ -229,7 +229,7 @@ function changeOf(wanted: ReturnType<typeof abi.setattr_in.read>, principals: Pr
 }
 
 /** Whether the attributes are as the change wants them. A time of "now" cannot be compared. */
-function shows(attr: Attr, { mode, uid = attr.uid, gid = attr.gid, atime, mtime }: Change): boolean {
+export function shows(attr: Attr, { mode, uid = attr.uid, gid = attr.gid, atime, mtime }: Change): boolean {
   const isAt = (time: Change["atime"], sec: number, nsec: number) =>
     time === undefined || (time !== "now" && time.sec === sec && time.nsec === nsec);
   return (mode === undefined || mode === (attr.mode & 0o7777)) && uid === attr.uid && gid === attr.gid &&
