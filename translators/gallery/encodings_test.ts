@@ -55,6 +55,14 @@ Deno.test("a doubt shows both readings, and the parameter settles it", () => {
   match(`${Buffer.from(runOnV8(module, ["encoding=windows-1252"], bytes).stdout)}`, /"£5"/);
 });
 
+Deno.test("a script has the same doubt", async () => {
+  const bytes = Buffer.from("£5\n", "latin1");
+  const js = await Deno.readFile(join(galleryFolder("js"), "module.wasm"));
+  const refused = runOnV8(js, ["code=input"], bytes);
+  equal(refused.exitCode, 1);
+  match(`${Buffer.from(refused.stderr)}`, /in doubt/);
+});
+
 function outcome(cells: readonly string[], encoding: string): "right" | "refused" | "misread" {
   const rows = Array.from({ length: 300 }, (_, i) => [`${i}`, cells[i % cells.length].replace("#", `${i}`)]);
   const bytes = encode(rows.map((row) => `${row}\r\n`).join(""), encoding);

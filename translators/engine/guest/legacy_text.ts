@@ -2,7 +2,7 @@
  * Decodes text that is not UTF-8 for Python scripts. It borrows the detector in the module `js`, so that all translators read a file alike.
  * The script asks by the import that reads packed files, since a node of 0.6.0 could not run an interpreter with a further import.
  */
-import { PROGRAM_ROOT } from "../../../os/mod.ts";
+import { NineError, PROGRAM_ROOT } from "../../../os/mod.ts";
 
 /** It is followed by a sample that decides the encoding, a space and the text, both in base64. */
 export const DECODE_PATH = "/lux9/decode/";
@@ -21,12 +21,26 @@ export function decodeLegacy(path: string): Uint8Array {
     Uint8Array.fromBase64(text)
   );
   js ??= new WebAssembly.Module(Deno.readFileSync(`${PROGRAM_ROOT}/translators/gallery/js/module.wasm`));
-  const imports: Record<string, Record<string, () => never>> = {};
+  const imports: Record<string, Record<string, (...args: number[]) => number>> = {};
   for (const { module, name } of WebAssembly.Module.imports(js)) {
     (imports[module] ??= {})[name] = () => {
       throw new Error(`Decoding a text must not call ${name}`);
     };
   }
+  // Where the encoding is in doubt, the detector prints why and exits.
+  let complaint = "";
+  Object.assign(imports.wasi_snapshot_preview1, {
+    fd_write(_fd: number, vectors: number, _count: number, writtenAt: number): number {
+      const view = new DataView(guest.memory.buffer);
+      const size = view.getUint32(vectors + 4, true);
+      complaint += new TextDecoder().decode(new Uint8Array(view.buffer, view.getUint32(vectors, true), size));
+      view.setUint32(writtenAt, size, true);
+      return 0;
+    },
+    proc_exit(): never {
+      throw new NineError("EILSEQ", complaint.trim());
+    },
+  });
   const guest = new WebAssembly.Instance(js, imports).exports as unknown as Exports;
   const place = (data: Uint8Array): number => {
     const at = guest.script_buffer(data.length);
