@@ -16,4 +16,6 @@ Deno.test("open files keep their numbers across a new version of the server, and
   assert.equal(new Set(shown.map(({ path }) => path)).size, paths.length);
   assert.deepEqual(await server.list(), shown.map((qid) => ({ qid, attr: { qid } })));
   for (const [i, path] of paths.entries()) assert.deepEqual(await server.getattr(path), { qid: shown[i] });
+  const withoutAttributes = kept.showIn({ list: () => [{ qid: qid(4) }] });
+  assert.deepEqual(await withoutAttributes.list(), [{ qid: qid(5) }]);
 });

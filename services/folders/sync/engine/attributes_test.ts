@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { recorded } from "../bases/recorded.ts";
-import { attributesFor, hasNewAttributes } from "./attributes.ts";
+import { attributesFor, hasNewAttributes, syncAttributes } from "./attributes.ts";
 
 const tagged = (tag) => [["user.tag", new TextEncoder().encode(tag)]];
 const seen = ({ mode = 0o644, mtime = "1.0", tag = "old" } = {}) => ({
@@ -57,4 +57,58 @@ Deno.test("a change of the mode, the time or an extended attribute is noticed", 
   for (const change of [{ mode: 0o600 }, { mtime: "1.1" }, { tag: "new" }]) {
     assert.ok(hasNewAttributes(BASE.folder, seen(change)), JSON.stringify(change));
   }
+});
+
+/** Syncs the attributes of a file with equal contents. Returns the fields that each side is given, and the new base. */
+async function sync(local, remote, { direction = "both", isEdited = false, isRefused = false } = {}) {
+  const done = { folder: {}, tree: {}, notes: [] };
+  const disk = {
+    stat: () => ({ ...local.entry, ...isEdited && { stamp: "edited" } }),
+    open: () => undefined,
+    modeToSend: ({ mode }) => mode,
+    setAttributes: (_path, _entry, wanted) => !isRefused && Object.assign(done.folder, wanted),
+  };
+  const index = { set: (_path, base) => done.base = base };
+  const backlog = { note: (_path, kind) => done.notes.push(kind) };
+  const pass = {
+    options: { disk, index, direction, backlog, mark() {} },
+    touched: new Set(),
+    mayReceive: () => direction !== "send-only",
+    maySend: () => direction !== "receive-only",
+    send: ({ attributes }) => Object.assign(done.tree, attributes),
+  };
+  await syncAttributes(pass, { path: "f", base: BASE }, local, remote);
+  return done;
+}
+
+Deno.test("each changed attribute goes to the other side, and where both changed it the tree wins but reopens nothing", async () => {
+  const rows = [
+    // The folder's change, the tree's change, and what the folder and the tree are given.
+    [{}, {}, {}, {}],
+    [{ mode: 0o600 }, {}, {}, { mode: 0o600 }],
+    [{}, { mtime: "2.0" }, { mtime: "2.0" }, {}],
+    [{ tag: "new" }, { mode: 0o755 }, { mode: 0o755 }, { xattrs: tagged("new") }],
+    [{ tag: "ours" }, { tag: "theirs" }, { xattrs: tagged("theirs") }, {}],
+    [{ mode: 0o600 }, { mode: 0o744 }, { mode: 0o700 }, {}],
+  ];
+  for (const [local, remote, ...expected] of rows) {
+    const { folder, tree } = await sync(seen(local), seen(remote));
+    assert.deepEqual([folder, tree], expected, JSON.stringify([local, remote]));
+  }
+});
+
+Deno.test("a change of attributes that cannot be copied now stays pending", async () => {
+  const closed = seen({ mode: 0o600 });
+  const unsent = await sync(closed, seen(), { direction: "receive-only" });
+  assert.deepEqual([unsent.tree, hasNewAttributes(unsent.base.folder, closed)], [{}, true]);
+  for (const options of [{ direction: "send-only" }, { isRefused: true }]) {
+    const { folder, base, notes } = await sync(seen(), closed, options);
+    assert.deepEqual([folder, hasNewAttributes(base.tree, closed)], [{}, true]);
+    assert.deepEqual(notes, options.isRefused ? ["skipped"] : []);
+  }
+});
+
+Deno.test("a file that was edited since it was read keeps its time", async () => {
+  const { folder, base } = await sync(seen(), seen({ mtime: "2.0" }), { isEdited: true });
+  assert.deepEqual([folder, base], [{}, undefined]);
 });
