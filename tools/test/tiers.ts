@@ -14,8 +14,8 @@ const MINUTE = 60_000;
 /** `./lux9 test`, which people wait for. */
 export const QUICK: Tier = { checks: false, form: "short", jobMsMax: 10 * MINUTE };
 
-/** `./lux9 test --ci`, which `.ci/run` calls: every file that is not slow. */
-export const CI: Tier = { checks: true, form: "short", jobMsMax: 10 * MINUTE };
+/** `./lux9 test --ci`, which `.ci/run` calls: every file that is not slow. On busy, slow cores, the types take ten minutes. */
+export const CI: Tier = { checks: true, form: "short", jobMsMax: 20 * MINUTE };
 
 /** `./lux9 test --all`. On a slow processor, the two updates of an emulated machine take an hour. */
 export const ALL: Tier = { checks: true, form: "long", jobMsMax: 90 * MINUTE };

@@ -20,6 +20,10 @@
 - name: more bytes than there are
   with: { bytes: 18446744073709551615 }
   input: "a"
+  output: "a"
+- name: a number beyond 64 bits is refused
+  with: { bytes: 18446744073709551616 }
+  input: "a"
   fails: true
   message: whole number
 - name: bytes up to the largest safe number
