@@ -30,11 +30,11 @@ import type { FolderEntry, FolderRow } from "./settings.ts";
 import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
 import { checkFolder, checkPlace, type FolderLocation } from "./check_place.ts";
 import { localRealPath, realPath } from "./real_path.ts";
-import { missedExclusions } from "./missed_exclusions.ts";
+import { missedExclusions } from "./backups/missed_exclusions.ts";
 import { linkGaps } from "./links/link_gaps.ts";
 import { NAMED_PATH, noteNamedPath } from "./links/named_paths.ts";
-import { groupIgnored } from "./group_ignored.ts";
-import { type NestedFolder, nestedFolders } from "./nested_folders.ts";
+import { groupIgnored } from "./backups/group_ignored.ts";
+import { type NestedFolder, nestedFolders } from "./backups/nested_folders.ts";
 import { folderIn } from "./edits.ts";
 import { checkNoDependents, checkThin } from "./check_thin.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -48,7 +48,7 @@ import {
 } from "./thin_removal.ts";
 import { makesPlainCopy, plainCopyText } from "./plain_copy.ts";
 import { FolderMemory } from "./folder_memory.ts";
-import { BackupFolders } from "./backup_folders.ts";
+import { BackupFolders } from "./backups/backup_folders.ts";
 import type { NodeFoldersOptions } from "./options.ts";
 import { type BackedUpFolder, folderReports } from "./folder_reports.ts";
 

@@ -1,7 +1,7 @@
 /** A volume has a copy of its folder's files, so a new folder must not take them from an encrypted disk to a plain one unasked. */
 import { ignoreErrno, isPresent, replaceFile } from "../../os/mod.ts";
 import { encryptionOf } from "./encryption_of.ts";
-import { isFormerBackupOf } from "./former_backup.ts";
+import { isFormerBackupOf } from "./backups/former_backup.ts";
 import { directoryIdOf, isSameFolder, knownFolders } from "./known_folders.ts";
 
 const RESTORED_FILE = "restored";

@@ -15,7 +15,7 @@ import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
 import type { AwaitedChanges, PendingPaths, SentChanges } from "./folder_handover.ts";
-import type { NestedFolder } from "./nested_folders.ts";
+import type { NestedFolder } from "./backups/nested_folders.ts";
 import type { BackedUpFolder } from "./folder_reports.ts";
 import type { SyncedFolder } from "../../node/policies/node_policies.ts";
 import { checkCopiesStayDenied, checkFoldersKeepDenials } from "../../node/policies/replicas_beside.ts";

@@ -19,7 +19,7 @@ import {
 import { connect, nameOf, type VaultLocation, vaultsThere } from "./locations.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import { markRestored } from "../folders/plain_copy.ts";
-import { keepFormerExclusions, markFormerBackup } from "../folders/former_backup.ts";
+import { keepFormerExclusions, markFormerBackup } from "../folders/backups/former_backup.ts";
 import { otherKeysText } from "./other_keys.ts";
 import { volumeChoiceText } from "./volume_choice_text.ts";
 

@@ -5,7 +5,7 @@ import { isWithin } from "../../../os/mod.ts";
 import { type Mounted, readMounts } from "../../../servers/host/mounts/mount_table.ts";
 import { spellingIn } from "../spellings.ts";
 import { volumeAt } from "../namespace_access.ts";
-import type { Declared } from "../nested_folders.ts";
+import type { Declared } from "../backups/nested_folders.ts";
 import type { NodeFoldersOptions } from "../options.ts";
 import { realPath } from "../real_path.ts";
 import type { FolderRow } from "../settings.ts";

@@ -1,6 +1,6 @@
 /** How a takeover treats changes that the vault has and the volume lacks, as when the older of two disks was restored. */
 import { shellWord } from "../../../lib/text/shell_word.ts";
-import { hasFilledFolder, noteFilledFolder } from "../../folders/former_backup.ts";
+import { hasFilledFolder, noteFilledFolder } from "../../folders/backups/former_backup.ts";
 import type { Backup } from "../backup/backup.ts";
 import type { UpdateJob } from "../exchange/mod.ts";
 import type { VaultParts } from "./vault_parts.ts";

@@ -8,7 +8,7 @@ import { PeerChoices } from "../../../mesh/replication/anti_entropy/holding/peer
 import { parseSettings } from "../../../mesh/runtime/local_settings.ts";
 import { parseConfig } from "../../../node/config/mod.ts";
 import { whyOutgrown } from "../../../node/releases/versions/outgrown.ts";
-import { formerExclusions } from "../../../services/folders/former_backup.ts";
+import { formerExclusions } from "../../../services/folders/backups/former_backup.ts";
 import type { BaseIndex } from "../../../services/folders/sync/bases/base_index.ts";
 import { noteMassDeletion, recentMassDeletion } from "../../../services/folders/sync/bases/mass_deletion.ts";
 import { appendSendNotes, readSendNotes } from "../../../services/folders/sync/bases/send_notes.ts";

@@ -1,8 +1,8 @@
-import { isWithin } from "../../os/mod.ts";
-import { readMounts } from "../../servers/host/mounts/mount_table.ts";
-import { spellingsOf } from "./spellings.ts";
-import { type FolderHost, foldersInVolume, volumeAt } from "./namespace_access.ts";
-import type { FolderEntry } from "./settings.ts";
+import { isWithin } from "../../../os/mod.ts";
+import { readMounts } from "../../../servers/host/mounts/mount_table.ts";
+import { spellingsOf } from "../spellings.ts";
+import { type FolderHost, foldersInVolume, volumeAt } from "../namespace_access.ts";
+import type { FolderEntry } from "../settings.ts";
 
 /** A synced folder that lies inside a backup folder. `top` is its directory in its own volume: "" or `/a/b`. */
 export interface NestedFolder {

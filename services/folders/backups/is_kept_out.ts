@@ -1,9 +1,9 @@
-import { decodeRules, IGNORE_FILE, IgnoreRules } from "./sync/mod.ts";
-import { namesOf, pathOf } from "../../9p/mod.ts";
-import { within } from "../../lib/async/pause.ts";
-import type { SyncedFolder } from "../../node/policies/node_policies.ts";
-import { ignoreErrno, isWithin } from "../../os/mod.ts";
-import type { FolderHost } from "./namespace_access.ts";
+import { decodeRules, IGNORE_FILE, IgnoreRules } from "../sync/mod.ts";
+import { namesOf, pathOf } from "../../../9p/mod.ts";
+import { within } from "../../../lib/async/pause.ts";
+import type { SyncedFolder } from "../../../node/policies/node_policies.ts";
+import { ignoreErrno, isWithin } from "../../../os/mod.ts";
+import type { FolderHost } from "../namespace_access.ts";
 
 const DISK_MS_MAX = 5000;
 const RULES_BYTES_MAX = 1024 * 1024;

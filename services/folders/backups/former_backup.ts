@@ -2,8 +2,8 @@
  * A volume that has recorded a backup folder, and has none now, is marked by a file in its directory: after `lux9 vault restore`,
  * or after the folder was removed. `lux9 folder add` then continues the backup, and does not sync the older state into the folder.
  */
-import { BACKUP_EXCLUSIONS, type BackupExclusions } from "../../lib/backup_exclusions.ts";
-import { ignoreErrno, NineError, replaceFile, statIfThere } from "../../os/mod.ts";
+import { BACKUP_EXCLUSIONS, type BackupExclusions } from "../../../lib/backup_exclusions.ts";
+import { ignoreErrno, NineError, replaceFile, statIfThere } from "../../../os/mod.ts";
 
 const FILE = "former-backup";
 const EXCLUSIONS_FILE = "former-exclusions.json";

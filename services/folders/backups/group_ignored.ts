@@ -1,10 +1,10 @@
 import { relative } from "node:path";
-import { isWithin } from "../../os/mod.ts";
-import { readMounts } from "../../servers/host/mounts/mount_table.ts";
-import { spellingIn } from "./spellings.ts";
-import { SHOWN_NAMES_MAX } from "./sync/pending/ignored_below.ts";
-import type { FolderRow } from "./settings.ts";
-import type { IgnoredNames } from "./sync/mod.ts";
+import { isWithin } from "../../../os/mod.ts";
+import { readMounts } from "../../../servers/host/mounts/mount_table.ts";
+import { spellingIn } from "../spellings.ts";
+import { SHOWN_NAMES_MAX } from "../sync/pending/ignored_below.ts";
+import type { FolderRow } from "../settings.ts";
+import type { IgnoredNames } from "../sync/mod.ts";
 
 /** The status has one line for a folder, which names this many. */
 const OWN_NAMES_MAX = 5;

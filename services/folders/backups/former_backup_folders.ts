@@ -1,5 +1,5 @@
-import type { Configuration } from "../../node/config/mod.ts";
-import type { FolderEntry } from "./settings.ts";
+import type { Configuration } from "../../../node/config/mod.ts";
+import type { FolderEntry } from "../settings.ts";
 
 /** The backup folders that a volume had when it last had any folder, according to the kept generations of lux9.yaml. */
 export function formerBackupFolders(configuration: Configuration, volume: string): FolderEntry[] {

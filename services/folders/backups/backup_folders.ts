@@ -1,7 +1,7 @@
-import { addExclusions } from "../../lib/backup_exclusions.ts";
-import { ignoreErrno, isWithin, reasonOf } from "../../os/mod.ts";
-import { readMounts } from "../../servers/host/mounts/mount_table.ts";
-import { spellingsOf } from "./spellings.ts";
+import { addExclusions } from "../../../lib/backup_exclusions.ts";
+import { ignoreErrno, isWithin, reasonOf } from "../../../os/mod.ts";
+import { readMounts } from "../../../servers/host/mounts/mount_table.ts";
+import { spellingsOf } from "../spellings.ts";
 import type { Declared } from "./nested_folders.ts";
 import {
   forgetFormerExclusions,
@@ -11,10 +11,10 @@ import {
   noteFilledFolder,
   unmarkFormerBackup,
 } from "./former_backup.ts";
-import { volumeAt } from "./namespace_access.ts";
-import type { NodeFoldersOptions } from "./options.ts";
-import type { FolderEntry } from "./settings.ts";
-import { type Coverage, hasFiles } from "./sync/mod.ts";
+import { volumeAt } from "../namespace_access.ts";
+import type { NodeFoldersOptions } from "../options.ts";
+import type { FolderEntry } from "../settings.ts";
+import { type Coverage, hasFiles } from "../sync/mod.ts";
 
 type Backup = FolderEntry["backup"];
 

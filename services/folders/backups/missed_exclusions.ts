@@ -1,6 +1,6 @@
-import { escapeGlob } from "../../lib/text/glob.ts";
-import type { FolderHost } from "./namespace_access.ts";
-import type { FolderEntry } from "./settings.ts";
+import { escapeGlob } from "../../../lib/text/glob.ts";
+import type { FolderHost } from "../namespace_access.ts";
+import type { FolderEntry } from "../settings.ts";
 
 /**
  * The exclusions that spell out a path which the backup has all the same. 0.4.0 stored `--exclude "~/Tax [2025]"` as it was
