@@ -78,6 +78,8 @@ export class NodeFolders {
   readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec; readonly real: string }>();
   readonly #backups: BackupFolders;
   readonly #memory: FolderMemory;
+  /** Their ignore rules stay on the disk, and were not written for a backup around them either. */
+  #removedFolders: readonly string[] = [];
   /** The openings of volumes that the index of a removed folder has been told of. */
   readonly #notedOpenings = new Set<string>();
   #declared = new Map<
@@ -191,9 +193,9 @@ export class NodeFolders {
 
   /** Throws if a new entry of lux9.yaml would copy encrypted files into a plain data directory without saying so. */
   async checkEncryption(entry: FolderEntry, declared: readonly FolderEntry[]): Promise<void> {
-    const { folder, path, direction, allowPlainCopy } = entry;
+    const { folder, path, allowPlainCopy } = entry;
     const isNew = !declared.some((one) => one.folder === folder) && !this.#editing.has(folder);
-    if (!isNew || allowPlainCopy || direction === "receive-only") return;
+    if (!isNew || allowPlainCopy) return;
     const { namespace, call, volumes } = this.#options;
     const volume = await volumeAt(this.#options, path);
     const hasPath = async (): Promise<boolean> =>
@@ -303,6 +305,7 @@ export class NodeFolders {
   /** Keeps the indexes of removed folders while their volumes exist. Like paused ones, they must hear of a volume that has gone back. */
   async #keepRemoved(declared: readonly FolderEntry[]): Promise<void> {
     const removed = await this.#memory.noteRemovals(declared);
+    this.#removedFolders = removed.map(({ entry }) => entry.folder);
     // A folder that has just been added has yet to take its index.
     this.#engine.expireIndexes(new Set([...removed.map(({ entry }) => entry), ...declared].map(nameOf)));
     for (const { entry, store } of removed) {
@@ -369,7 +372,7 @@ export class NodeFolders {
           ...thin && { thin },
           ...backup && { backup },
           ...status,
-          ...groupIgnored(real, ignoredBelow, backup ? synced : []),
+          ...groupIgnored(real, ignoredBelow, backup ? [...synced, ...this.#removedFolders] : []),
           ...missed.length > 0 && { missedExclusions: missed },
           ...await linkGaps(this.#options, { entry, real }, { ...status, outsideLinks }, [
             ...this.#declared.values(),

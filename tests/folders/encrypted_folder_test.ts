@@ -40,6 +40,8 @@ Deno.test({ name: NAME, ignore: !skipUnless(NAME, GOCRYPTFS) }, async () => {
   const refusal = /is encrypted, and the data directory .* is not.*lux9 home encrypt.*--allow-plain-copy/;
 
   await assert.rejects(setUpFolder(inScript, client, a, { wait: true }), refusal);
+  // Its direction can be changed later, when it counts as an existing folder.
+  await assert.rejects(setUpFolder(inScript, client, c, { path: "/data/c", receiveOnly: true }), refusal);
   const backup = { what: a, name: `${scratch}/vault`, handOverKey: () => undefined };
   await assert.rejects(backUp(inScript, client, backup, {}), refusal);
   const own = { name: "own", isChosen: true };
@@ -55,9 +57,8 @@ Deno.test({ name: NAME, ignore: !skipUnless(NAME, GOCRYPTFS) }, async () => {
   assert.equal(await node.read("/data/a/file"), "private\n");
   await setUpInOwnVolume(scriptedFrontEnd(true), client, b, own, {});
 
-  // An existing folder, one that only receives, a restored one, and one that is added again need no consent.
+  // An existing folder, a restored one, and one that is added again need no consent.
   await setUpFolder(inScript, client, a, { wait: true, sendOnly: true });
-  await setUpFolder(inScript, client, c, { wait: true, path: "/data/c", receiveOnly: true });
   await order(client, ["volume", "create", "back"], "/ctl");
   await markRestored(`${node.home}/volumes/back`);
   await assert.rejects(setUpFolder(inScript, client, d, { wait: true, path: "/vol/back/new" }), refusal);

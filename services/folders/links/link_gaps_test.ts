@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { parseMountinfo } from "../../../servers/host/mounts/mount_table.ts";
 import { spellingIn, spellingsOf } from "../spellings.ts";
 import { backupNode } from "../../jobs/vaults/testing/backup_node.ts";
+import { inFolder } from "../../../tests/support/lux9_command.ts";
+import { CACHE_SIGNATURE } from "../sync/ignore/exclusions.ts";
 import { linkedUserData, mountHasFiles } from "../sync/links/user_data.ts";
 
 Deno.test("links to the user's files fail the check, and those to programs, caches and empty places do not", async () => {
@@ -40,10 +42,31 @@ Deno.test("links to the user's files fail the check, and those to programs, cach
 
   if (Deno.uid() !== 0) return;
   Deno.chownSync(`${top}/home/ada`, 1000, 1000);
-  const onRootsDisk = () => linkedUserData(`${top}/srv`, `${top}/home/ada`, new Set());
+  const onRootsDisk = () => linkedUserData(`${top}/srv`, `${top}/home/ada`, `${top}/home`, new Set());
   assert.equal(await onRootsDisk(), undefined);
   Deno.chownSync(`${top}/srv/dotfiles/git/config`, 1000, 1000);
   assert.equal(await onRootsDisk(), "directory");
+});
+
+Deno.test("a linked directory of links counts by their targets, and a tag above the backup hides no link", async () => {
+  await inFolder(async (top) => {
+    const home = `${top}/home`;
+    for (const dir of ["home/build", "config", "dotfiles"]) {
+      Deno.mkdirSync(`${top}/${dir}`, { recursive: true });
+    }
+    for (const file of ["home/inside", "dotfiles/init.lua"]) Deno.writeTextFileSync(`${top}/${file}`, "text");
+    const dataAt = (target: string, dir = home) => linkedUserData(`${top}/${target}`, dir, home, new Set());
+    for (const [name, target] of Object.entries({ a: "../home/inside", b: "/bin/sh", c: ".", d: "absent" })) {
+      Deno.symlinkSync(target, `${top}/config/${name}`);
+    }
+    assert.equal(await dataAt("config"), undefined);
+    Deno.symlinkSync("../dotfiles/init.lua", `${top}/config/init.lua`);
+    assert.equal(await dataAt("config"), "directory");
+
+    for (const dir of [home, `${home}/build`]) Deno.writeTextFileSync(`${dir}/CACHEDIR.TAG`, CACHE_SIGNATURE);
+    assert.equal(await dataAt("dotfiles", `${home}/build`), undefined);
+    assert.equal(await dataAt("dotfiles"), "directory");
+  });
 });
 
 Deno.test("a directory is recognised at each path where a bind mount shows it", () => {

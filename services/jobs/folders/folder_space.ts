@@ -36,9 +36,7 @@ export async function checkFolder(
   }
   plan ??= await planAt(tree, path);
   if (plan === undefined) return thin;
-  if (!before && direction !== "receive-only") {
-    await checkPlainCopy(ui, tree, { folder, volume: plan.volume, path, allowPlainCopy });
-  }
+  if (!before) await checkPlainCopy(ui, tree, { folder, volume: plan.volume, path, allowPlainCopy });
   return await checkSpace(
     ui,
     tree,

@@ -30,6 +30,12 @@ Deno.test("files that only a synced folder's rules keep out of a backup need a d
     assert.match((await node.check("ada"))[0].problems.join(), /also keep Photos\/a.CR2/);
   });
 
+  await t.step("removing the synced folder decides nothing", async () => {
+    await orderFolder(client, ["rm", `${ada}/Photos`]);
+    assert.match(await node.alarms(), /also keep Photos\/a.CR2 out of the backup/);
+    await orderFolder(client, ["add", `${ada}/Photos`, "/data/Photos"]);
+  });
+
   await t.step("a script includes them only in a new backup that no other machine gets", async () => {
     const known = await knownOf(client);
     const included = (more: object, backup = {}, ui = scriptedFrontEnd()) => {

@@ -70,7 +70,7 @@ export class OutsideLinks {
       const mount = mounts.findLast((one) => isWithin(target, one.path))?.path ?? "/";
       const data = await answers.getOrInsertComputed(
         `${dir}\0${target}`,
-        () => linkedUserData(target, dir, shares),
+        () => linkedUserData(target, dir, root, shares),
       );
       return data && { path, target, text, mount, ...data === "file" && { isFile: true } };
     }

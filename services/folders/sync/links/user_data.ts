@@ -2,6 +2,7 @@
 import { dirname } from "node:path";
 import { within } from "../../../../lib/async/pause.ts";
 import { isWithin } from "../../../../os/mod.ts";
+import { linkedPath } from "../disk/linked_directory.ts";
 import { CACHE_SIGNATURE, CACHE_TAG, isNamedCache } from "../ignore/exclusions.ts";
 
 /** The system makes their files again. Below /run, only /run/media has disks. */
@@ -19,20 +20,41 @@ const silentShares = new Set<string>();
 /** A `directory` may also be a target on a share that does not answer. */
 export type UserData = "file" | "directory";
 
+/** Whether the symlink `name` in the directory `holder` counts as a file there. */
+type LinkCheck = (holder: string, name: string) => Promise<boolean>;
+
 /**
- * Whether the real path `target` is a file of the user's, or a directory with such files. `dir` has the link to it, and `shares`
- * are the mount points that may never answer.
+ * Whether the real path `target` is a file of the user's, or a directory with such files. `dir` in the folder `root` has the link
+ * to it, and `shares` are the mount points that may never answer.
  */
 export async function linkedUserData(
   target: string,
   dir: string,
+  root: string,
   shares: ReadonlySet<string>,
+): Promise<UserData | undefined> {
+  // A folder that the user backs up is no cache, whatever marks it or the directories above it.
+  if (await isInCache(dir, root)) return undefined;
+  // GNU Stow fills a directory with links to the real files. These are followed once, so that a loop ends.
+  const leadsToData = async (holder: string, name: string): Promise<boolean> => {
+    const next = linkedPath(holder, await Deno.readLink(`${holder}/${name}`), shares);
+    return next !== undefined && !isWithin(next, root) &&
+      await userDataOrShare(next, dir, shares) !== undefined;
+  };
+  return await userDataOrShare(target, dir, shares, leadsToData);
+}
+
+async function userDataOrShare(
+  target: string,
+  dir: string,
+  shares: ReadonlySet<string>,
+  leadsToData?: LinkCheck,
 ): Promise<UserData | undefined> {
   if (TRANSIENT.test(target) || isNamedCache(target)) return undefined;
   const share = [...shares].find((one) => isWithin(target, one));
-  if (share === undefined) return await userDataAt(target, dir, shares);
+  if (share === undefined) return await userDataAt(target, dir, shares, leadsToData);
   if (silentShares.has(share)) return "directory";
-  const asking = userDataAt(target, dir, shares).then((data) => ({ data }));
+  const asking = userDataAt(target, dir, shares, leadsToData).then((data) => ({ data }));
   const answer = await within(SHARE_MS, asking);
   if (answer !== undefined) return answer.data;
   silentShares.add(share);
@@ -55,20 +77,19 @@ async function userDataAt(
   target: string,
   dir: string,
   shares: ReadonlySet<string>,
+  leadsToData: LinkCheck | undefined,
 ): Promise<UserData | undefined> {
   try {
     const { isDirectory, isFile, uid, mode } = await Deno.stat(target);
-    if (uid === 0 && PACKAGED.test(target) || await isInCache(target) || await isInCache(dir)) {
-      return undefined;
-    }
+    if (uid === 0 && PACKAGED.test(target) || await isInCache(target)) return undefined;
     // Root may back up another user's home.
     const user = Deno.uid() === 0 ? (await Deno.stat(dir)).uid : Deno.uid();
     if (isFile) return uid === user && !await isProgram(target, mode!) ? "file" : undefined;
     if (!isDirectory) return undefined;
-    if (uid === user) return await hasFile(target, shares) ?? true ? "directory" : undefined;
+    if (uid === user) return await hasFile(target, shares, { leadsToData }) ?? true ? "directory" : undefined;
     // The top of a data disk often belongs to root. But /tmp is everybody's, and a link to / is about the whole machine.
     if (mode! & STICKY || isWithin(dir, target)) return undefined;
-    return await hasFile(target, shares, user!) ? "directory" : undefined;
+    return await hasFile(target, shares, { owner: user! }) ? "directory" : undefined;
   } catch {
     // A target that is missing or out of reach is nothing that could be added to a backup.
     return undefined;
@@ -79,7 +100,7 @@ async function userDataAt(
 async function hasFile(
   top: string,
   shares: ReadonlySet<string>,
-  owner?: number,
+  { owner, leadsToData }: { owner?: number; leadsToData?: LinkCheck } = {},
 ): Promise<boolean | undefined> {
   const waiting = [top];
   let answer: false | undefined = false;
@@ -87,10 +108,11 @@ async function hasFile(
   for (const dir of waiting) {
     try {
       if (await isTag(`${dir}/${CACHE_TAG}`)) continue;
-      for await (const { name, isFile, isDirectory } of Deno.readDir(dir)) {
+      for await (const { name, isFile, isDirectory, isSymlink } of Deno.readDir(dir)) {
         const path = `${dir}/${name}`;
         if (++names > NAMES_MAX) return undefined;
         if (isFile && (owner === undefined || (await Deno.lstat(path)).uid === owner)) return true;
+        if (isSymlink && await leadsToData?.(dir, name)) return true;
         // Only root may read lost+found, which every new disk has.
         if (!isDirectory || isNamedCache(name) || name === "lost+found") continue;
         if (shares.has(path)) answer = undefined;
@@ -110,9 +132,9 @@ async function isProgram(path: string, mode: number): Promise<boolean> {
   return head === "\x7fELF" || (mode & 0o111) !== 0 && head.startsWith("#!");
 }
 
-/** A tag also marks the directories below its own. */
-async function isInCache(dir: string): Promise<boolean> {
-  return dir !== "/" && (await isTag(`${dir}/${CACHE_TAG}`) || await isInCache(dirname(dir)));
+/** A tag also marks the directories below its own. Only the tags below `top` count. */
+async function isInCache(dir: string, top = "/"): Promise<boolean> {
+  return !isWithin(top, dir) && (await isTag(`${dir}/${CACHE_TAG}`) || await isInCache(dirname(dir), top));
 }
 
 async function isTag(path: string): Promise<boolean> {
