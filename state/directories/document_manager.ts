@@ -285,11 +285,11 @@ export class DocumentManager {
     return nodesOf(updates);
   }
 
-  /** Makes conflict files of the choices that `receive` has found overruled. Returns the affected nodes. */
+  /** Brings back the choices that `receive` has found overruled. Returns the affected nodes. */
   keepChoices(choices: readonly Choice[], seq: number, sec: number): Set<NodeId> {
     if (choices.length === 0) return new Set();
     this.begin(seq, sec);
-    this.#writer.keepChoices(choices);
+    this.#writer.keepChoices(choices, { sec, nsec: 0 });
     const updates = this.commit(seq, sec);
     this.#affected.forget();
     return nodesOf(updates);

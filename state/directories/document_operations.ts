@@ -11,6 +11,7 @@ import {
 import {
   type At,
   type Author,
+  conflictNameRange,
   type EdgeRow,
   lostName,
   type NodeId,
@@ -217,6 +218,16 @@ export class DocumentOperations {
     affected.removedName(node, parent, name);
     affected.addedName(node, to, toName);
     writer.rename({ node, parent, name }, { parent: to, name: toName }, time, over);
+    if (this.#leavesConflictFiles(node, from, name)) writer.markMovedAway(this.#id(ino) ?? node);
+  }
+
+  /** A losing version follows its file, but a file that has lost the name stays where it is. */
+  #leavesConflictFiles(node: NodeId, parentIno: number, name: string): boolean {
+    const { index, tree } = this.#options;
+    if (this.isRepairing || splitCompanion(name).suffix !== "") return false;
+    return index.namesBetween(parentIno, ...conflictNameRange(name)).some((other) =>
+      lostName(other.name) !== undefined && !this.#conflict(other.ino)
+    ) && tree.node(node)?.attributes?.kind !== "directory";
   }
 
   #attributes({ ino, mode, uid, gid, flags, atime, mtime, time }: SetAttributes): void {

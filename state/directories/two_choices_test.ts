@@ -1,5 +1,6 @@
 /** Replicas that resolve one conflict while they are apart. */
 import assert from "node:assert/strict";
+import { slow } from "../../tests/support/form.ts";
 import { type Copy, cross, meet, World } from "../testing/copies.ts";
 
 type Choice = (copy: Copy, conflict: string, file: string) => void;
@@ -31,7 +32,7 @@ async function outcomes(first: Choice, second: Choice): Promise<{ texts: string[
   const found: { texts: string[]; conflicts: number }[] = [];
   const namesIn = (copy: Copy, dir: string): string[] =>
     copy.tree().map((line) => line.split(" ")[0]).filter((path) =>
-      path.startsWith(`${dir}/`) && path !== `${dir}/`
+      path.startsWith(dir) && !path.endsWith("/")
     );
   await World.with(2, ([a, b]) => {
     const cases = KINDS.flatMap((kind) =>
@@ -94,6 +95,87 @@ for (const [name, first, second, texts, conflicts] of CASES) {
     if (conflicts !== undefined) assert.deepEqual(all.map((one) => one.conflicts), all.map(() => conflicts));
   });
 }
+
+const directoryOf = (file: string): string => file.split("/")[0];
+const renamed = (choice: Choice): Choice => (copy, conflict, file) => {
+  choice(copy, conflict, file);
+  copy.mv(file, `${file}.final`);
+};
+const moved = (choice: Choice): Choice => (copy, conflict, file) => {
+  choice(copy, conflict, file);
+  copy.mkdir(`${file}.dir`);
+  copy.mv(file, `${file}.dir/final`);
+};
+const parentRenamed = (choice: Choice): Choice => (copy, conflict, file) => {
+  choice(copy, conflict, file);
+  copy.mv(directoryOf(file), `${directoryOf(file)}.final`);
+};
+const renamedFirst = (choice: Choice): Choice => (copy, conflict, file) => {
+  const to = `${directoryOf(file)}/new-${file.split("/")[1]}`;
+  copy.mv(file, to);
+  // Only a losing version follows its file.
+  choice(copy, copy.find(conflict) === undefined ? conflict.replace(file, to) : conflict, to);
+};
+/** The edit does not touch the line of the conflict, so it would merge with the other choice. */
+const edited = (choice: Choice): Choice => (copy, conflict, file) => {
+  choice(copy, conflict, file);
+  copy.write(file, `zero\n${copy.read(file)}`);
+};
+const asItIs = (choice: Choice): Choice => choice;
+
+Deno.test("both chosen texts stay if a replica renames the file", async () => {
+  for (const outcome of await outcomes(renamed(current), saving)) {
+    assert.deepEqual(outcome, { texts: [LOST, WON], conflicts: 1 });
+  }
+});
+
+for (const [way, keepOther] of Object.entries({ moving: other, saving })) {
+  for (const [name, form] of Object.entries({ renamedFirst, edited, renamed, moved, parentRenamed })) {
+    slow.test(`both chosen texts stay: ${name} on either replica or on both, and keep other by ${way}`, async () => {
+      for (const [first, second] of [[form, asItIs], [asItIs, form], [form, form]]) {
+        const expected = [
+          first === edited ? `zero\n${WON}` : WON,
+          second === edited ? `zero\n${LOST}` : LOST,
+        ];
+        const all = await outcomes(first(current), second(keepOther));
+        assert.deepEqual(all.map((one) => one.texts), all.map(() => expected.toSorted()));
+      }
+    });
+  }
+}
+
+slow.test("equal choices stay resolved, wherever the file goes", async () => {
+  for (const form of [renamed, renamedFirst, moved, parentRenamed]) {
+    for (const outcome of await outcomes(form(current), later(current))) {
+      assert.deepEqual(outcome, { texts: [BY_HAND], conflicts: 0 });
+    }
+  }
+});
+
+slow.test("an editor that moves the file aside to save it makes no choice", async () => {
+  const savingTwice: Choice = (copy, _, file) => {
+    for (const text of ["draft\n", BY_HAND]) {
+      copy.mv(file, `${file}.tmp`);
+      copy.write(file, text);
+      copy.rm(`${file}.tmp`);
+    }
+  };
+  const [named] = (await outcomes(current, savingTwice)).slice(-1);
+  assert.deepEqual(named, { texts: [BY_HAND], conflicts: 0 });
+});
+
+slow.test("a replica that only passes two choices on adds no conflict file", async () => {
+  await World.with(3, ([a, b, c]) => {
+    a.write("f", LOST);
+    b.write("f", WON);
+    const conflict = meet([a, b, c])[1].split(" ")[0];
+    renamed(writing(BY_HAND))(a, conflict, "f");
+    saving(b, conflict, "f");
+    a.receive(b);
+    c.receive(a);
+    assert.deepEqual(meet([a, b, c]).map((line) => line.split(" = ")[1]).sort(), [LOST, BY_HAND]);
+  }, (copy) => copy.write("f", "one\nold\n"));
+});
 
 Deno.test("a resolution does not undo another replica's move", async () => {
   await World.with(2, ([a, b]) => {

@@ -1,5 +1,5 @@
-import { type NodeId, parseNodeId } from "./id.ts";
-import { parseVersionId, type VersionId } from "./stamp.ts";
+import { creatorOf, type NodeId, parseNodeId, ROOT } from "./id.ts";
+import { parseVersionId, type VersionId, versionId } from "./stamp.ts";
 
 /**
  * A key of a document. A document is one flat map, which is Automerge's fastest shape.
@@ -11,7 +11,7 @@ import { parseVersionId, type VersionId } from "./stamp.ts";
  * | `mNODE` | attributes that replace those in the creating edge (`attributes.ts`) |
  * | `cNODE` | contents (`content.ts`) |
  * | `lNODE:VERSION` | a losing version, kept as a conflict file after `cNODE` was overwritten |
- * | `rNODE:VERSION` | marks a losing version as resolved |
+ * | `rNODE:VERSION` | marks a losing version as resolved, or the file as chosen (`CHOICE_PART`) |
  * | `xNODE:NAME` | an extended attribute |
  * | `t` | the last change of the directory's names, if no edge records it |
  *
@@ -36,6 +36,12 @@ export type Slot = NodeId | "";
 
 /** The key that holds the last change of the directory's own names. */
 export const TOUCHED_KEY: Key = "t";
+
+/**
+ * The part of the key that marks a file as chosen in a conflict (`overruled_choices.ts`). It resolves a version that nobody can
+ * have written, so every release accepts it, and it changes no tree.
+ */
+export const CHOICE_PART: string = "r:" + versionId({ at: 1, author: creatorOf(ROOT) });
 
 const XATTR_NAME_BYTES_MAX = 255;
 const utf8 = new TextEncoder();

@@ -57,8 +57,24 @@ export {
   parseNodeId,
   ROOT,
 } from "./id.ts";
-export { edgeKey, type Key, keyOf, type KeyParts, parseKey, type Slot, TOUCHED_KEY } from "./key.ts";
-export { conflictName, isName, lostName, NAME_BYTES_MAX } from "./name.ts";
+export {
+  CHOICE_PART,
+  edgeKey,
+  type Key,
+  keyOf,
+  type KeyParts,
+  parseKey,
+  type Slot,
+  TOUCHED_KEY,
+} from "./key.ts";
+export {
+  conflictName,
+  conflictNameRange,
+  isName,
+  lostName,
+  movedConflictName,
+  NAME_BYTES_MAX,
+} from "./name.ts";
 export { directoryOf, documentOf, KEYS_MAX, parseDocId, placeFor } from "./placement.ts";
 export { KEY_BYTES_MAX, newestIn, packPuts, PAYLOAD_BYTES_MAX, type Put, unpackPuts } from "./puts.ts";
 export {

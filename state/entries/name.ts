@@ -5,6 +5,7 @@ export const NAME_BYTES_MAX = 255;
  * `NAME.conflict-AUTHOR-HASH`: 8 digits of the author and 8 of the hash, or up to 64 if names would collide.
  */
 const CONFLICT = /^(.+)\.conflict-[0-9a-f]{8}-[0-9a-f]{8,64}$/s;
+const USUAL_SUFFIX_BYTES = ".conflict-00000000-00000000".length;
 const utf8 = new TextEncoder();
 
 /** Whether a directory may hold this name. */
@@ -28,6 +29,18 @@ export function lostName(name: string): string | undefined {
 export function conflictName(name: string, author: Author, hash: string, spareBytes = 0): string {
   const suffix = `.conflict-${authorBytes(author).toHex().slice(0, 8)}-${hash}`;
   return withinBytes(lostName(name) ?? name, NAME_BYTES_MAX - suffix.length - spareBytes) + suffix;
+}
+
+/** A file's conflict names sort from the first text up to, but not including, the second. Other names may be among them. */
+export function conflictNameRange(name: string): [first: string, end: string] {
+  const start = withinBytes(name, NAME_BYTES_MAX - USUAL_SUFFIX_BYTES);
+  return [`${start}.conflict-`, `${start}.conflict.`];
+}
+
+/** The name that a conflict file gets when its file is renamed to `name`. */
+export function movedConflictName(conflict: string, name: string): string {
+  const suffix = conflict.slice(lostName(conflict)!.length);
+  return withinBytes(name, NAME_BYTES_MAX - suffix.length) + suffix;
 }
 
 /** Truncates to `bytesMax` bytes of UTF-8, at a character boundary. */

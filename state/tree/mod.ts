@@ -19,6 +19,7 @@ export {
   compareBytes,
   compareStamps,
   conflictName,
+  conflictNameRange,
   type Content,
   creatorOf,
   directoryOf,

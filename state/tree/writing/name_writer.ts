@@ -26,6 +26,7 @@ import {
 import { represents } from "../name_conflicts.ts";
 import type { KeyWriter } from "./key_writer.ts";
 import type { At, NodeWriter } from "./node_writer.ts";
+import { markChosen } from "./overruled_choices.ts";
 import type { EdgeRow } from "../rows.ts";
 
 /** The target name of a save by rename, and the saved contents. */
@@ -95,8 +96,8 @@ export class NameWriter {
   }
 
   /**
-   * Writes the edge of the file with this name again, after a conflict was resolved in its favour, and returns the file. The edge then
-   * beats a concurrent removal. It keeps its counter, so that a concurrent move still wins, and its time: see overruled_choices.ts.
+   * Marks the file with this name as chosen, after a conflict was resolved in its favour, and returns the file. Its edge is written
+   * again, and so beats a concurrent removal at once. It keeps its counter, so that a concurrent move still wins.
    *
    *     A: rm f.conflict-…, to keep f = "a"
    *     B: mv f.conflict-… f, to keep "b"
@@ -109,6 +110,7 @@ export class NameWriter {
       .filter(({ alive, version }) => alive && !version);
     const row = rivals.find(({ shown, directory }) => shown?.name === name && !directory);
     if (!row) return undefined;
+    markChosen(this.#keys, row.node);
     if (row.removed) this.#move(row, row, time);
     else {
       const facts = this.#keys.factsOf(row.node);
@@ -117,12 +119,16 @@ export class NameWriter {
       const isTied = rivals.length > 1 ||
         edges.some((edge) => edge.doc !== edges[0].doc && edge.counter === row.counter);
       const counter = isTied ? counterAbove(edges) : row.counter;
-      this.#rewrite(row, facts, (edge) => ({ ...edge, counter }), edges[0].time);
+      this.#rewrite(row, facts, (edge) => ({ ...edge, counter }), time);
     }
-    // Otherwise the old time would become the latest one of the file and of its directories.
-    this.#nodes.setattr(row.node, {}, time);
-    for (const directory of new Set([row.parent, parent])) this.touch(directory, time);
+    if (row.parent !== parent) this.touch(parent, time);
     return row.node;
+  }
+
+  /** Gives a removed file one of its last names back. */
+  undoRemoval(node: NodeId, time: Time): void {
+    const row = this.#keys.index.edges(node).find(({ version }) => !version);
+    if (row) this.#move(row, row, time);
   }
 
   /** A name that `act` frees goes to the best of its rivals, which would otherwise keep their conflict names. */

@@ -2,6 +2,7 @@ import { type Candidate, creatorOf, type NodeId, type Time } from "../../entries
 import type { KeyWriter } from "./key_writer.ts";
 import type { NameWriter } from "./name_writer.ts";
 import type { At, NodeWriter } from "./node_writer.ts";
+import { isMarked, unmark } from "./overruled_choices.ts";
 import type { EdgeRow, NodeRow } from "../rows.ts";
 
 type Name = Pick<At, "parent" | "name">;
@@ -23,6 +24,8 @@ interface MovedAway {
   readonly to: Name;
   /** The file's winning edge before the move. */
   readonly before: Candidate;
+  /** Whether the file was marked as chosen before the move. */
+  readonly wasMarked: boolean;
   readonly sec: number;
 }
 
@@ -140,7 +143,8 @@ export class SaveWriter {
     const before = row && this.#keys.factsOf(at.node).places.get(row.slot)?.[0];
     if (!before || row.conflict || before.removed) return;
     const { node, parent, name } = at;
-    this.#movedAway.push({ node, from: { parent, name }, to, before, sec: time.sec });
+    const wasMarked = isMarked(this.#keys, node);
+    this.#movedAway.push({ node, from: { parent, name }, to, before, wasMarked, sec: time.sec });
     if (this.#movedAway.length > REMEMBERED_MAX) this.#movedAway.shift();
   }
 
@@ -195,6 +199,8 @@ export class SaveWriter {
     this.#names.unlink(next, time);
     this.#keys.updateIndex();
     this.#names.moveBack(row, moved.before, time);
+    // The file is beside its conflict files again.
+    if (!moved.wasMarked) unmark(this.#keys, moved.node);
   }
 
   /** The file with this name, if it has no other name. */

@@ -1,5 +1,6 @@
 import {
   type Candidate,
+  CHOICE_PART,
   compareBytes,
   compareCandidates,
   creatorOf,
@@ -226,6 +227,8 @@ class LiveEntries {
       case "lost":
         return facts.lost.some(({ stamp }) => versionId(stamp) === parts.version) ? values.slice(-1) : [];
       case "resolved":
+        // Every replica has heard of the choice.
+        if (parts.part === CHOICE_PART) return [];
         return this.#old.get(keyOf(node, "c")).length > 1 ? values.slice(-1) : [];
       case "xattr": {
         const value = facts.xattrs.get(parts.name);

@@ -18,7 +18,14 @@ import { KeyWriter, type KeyWriterOptions } from "./key_writer.ts";
 import { NameWriter } from "./name_writer.ts";
 import { type At, NodeWriter } from "./node_writer.ts";
 import type { Changes } from "./open_batch.ts";
-import { type Choice, isOverruled, keepChoice, opposedChoice } from "./overruled_choices.ts";
+import {
+  type Choice,
+  isOverruled,
+  isRemoved,
+  keepContents,
+  markMovedAway,
+  threatenedChoices,
+} from "./overruled_choices.ts";
 import { type SaveOptions, SaveWriter } from "./save_writer.ts";
 import { trimmed } from "./trim.ts";
 import type { Updated } from "../view.ts";
@@ -130,9 +137,17 @@ export class TreeWriter {
     return this.#names.confirm(name, time);
   }
 
-  /** Brings back, as conflict files, the choices that `receive` has found overruled. */
-  keepChoices(choices: readonly Choice[]): void {
-    for (const choice of choices) keepChoice(this.#keys, choice);
+  /** Call after a move that has left a file's conflict files behind. Their removal can no longer confirm it. */
+  markMovedAway(node: NodeId): void {
+    markMovedAway(this.#keys, node);
+  }
+
+  /** Brings back the choices that `receive` has found overruled. */
+  keepChoices(choices: readonly Choice[], time: Time): void {
+    for (const choice of choices) {
+      if (isRemoved(this.#keys, choice.node)) this.#names.undoRemoval(choice.node, time);
+      keepContents(this.#keys, choice);
+    }
   }
 
   /** See `NameWriter.passingOn`. */
@@ -189,7 +204,7 @@ export class TreeWriter {
     this.#keys.updateIndex();
     const { documents } = this.#keys;
     const changed = new Set<DocId>();
-    const opposed: Choice[] = [];
+    const threatened = threatenedChoices(this.#keys, incoming);
     for (const record of incoming) {
       const { author, number, hasSeen, changes } = record;
       for (const [id, puts] of changes) {
@@ -203,10 +218,6 @@ export class TreeWriter {
           };
           const before = document.get(key);
           const values = before.length > 0 ? before.filter(stays) : [];
-          if (payload && values.length > 0 && parseKey(key)?.kind === "edge") {
-            const choice = opposedChoice(this.#keys, { node, record, payload, unseen: values }, incoming);
-            if (choice) opposed.push(choice);
-          }
           if (payload) values.push(packValue(payload, node, { author, number }));
           document.set(key, values);
           this.#keys.markDirty(id, key);
@@ -217,7 +228,7 @@ export class TreeWriter {
     return {
       documents: changed,
       updated,
-      overruled: opposed.filter((choice) => isOverruled(this.#keys, choice)),
+      overruled: threatened.filter((choice) => isOverruled(this.#keys, choice)),
     };
   }
 

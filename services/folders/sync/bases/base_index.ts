@@ -181,6 +181,16 @@ export class BaseIndex implements Disposable {
     return this.#prepared(sql).all(dir) as unknown as Stamps[];
   }
 
+  /** The names in a directory that sort from `first` up to, but not including, `end`. */
+  namesBetween(dir: string, first: string, end: string): string[] {
+    const rows = this.#prepared("SELECT name FROM bases WHERE dir = ? AND name >= ? AND name < ?").all(
+      dir,
+      first,
+      end,
+    );
+    return (rows as unknown as [string][]).map(([name]) => name);
+  }
+
   stamps(path: string): Stamps | undefined {
     const sql = "SELECT name, folder_stamp, tree_stamp FROM bases WHERE dir = ? AND name = ?";
     return this.#row(sql, ...split(path)) as Stamps | undefined;

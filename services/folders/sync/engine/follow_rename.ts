@@ -10,6 +10,7 @@ import type { Pass } from "./pass.ts";
 import type { Name } from "./seen.ts";
 import { mayBeOpenDatabase } from "./database_files.ts";
 import { holdIgnored } from "./held_files.ts";
+import { moveRemovedConflicts } from "./move_removed_conflicts.ts";
 import { holdsRules } from "../ignore/ignore_rules.ts";
 
 /** If a new name on one side has a file that has left its old name there, renames it on the other side too. */
@@ -43,6 +44,7 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
     if (sides[side] || sides[side === "tree" ? "folder" : "tree"]?.kind !== entry.kind) continue;
     let beforeMove: Entry | undefined;
     if (side === "folder") {
+      if (entry.kind === "file") await moveRemovedConflicts(pass, from, path);
       pass.noteSend({ path, isRename: true });
       await pass.sendNow({ op: "rename", from, path });
     } else {
