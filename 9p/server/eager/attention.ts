@@ -1,6 +1,8 @@
 import { Descriptor } from "./descriptor.ts";
 import { Trial } from "./trial.ts";
 
+/** A client that asks again within this time is one to look for, ms: what polling saves is about as long. */
+const SOON_MS = 0.15;
 /** How long all others must have been silent, ms. */
 const ALONE_MS = 10;
 /** Finding a descriptor takes up to a millisecond: that is done at most this often, ms. */
@@ -15,6 +17,8 @@ export class Attention {
   #since = 0;
   #foundAt = -Infinity;
   #held = 0;
+
+  constructor(readonly soonMs: number = SOON_MS) {}
 
   /** The socket has received something. */
   note(socket: object, now: number): void {

@@ -5,8 +5,6 @@ import { Descriptor } from "./descriptor.ts";
 
 /** How long a read looks for bytes before it sleeps until there are some, ms. */
 const POLL_MS = 0.05;
-/** A client that asks again within this time is one to look for, ms: what polling saves is about as long. */
-const SOON_MS = 0.15;
 /** Turns in a row, a request and its reply, before polling begins. */
 const TURNS_MIN = 16;
 /** A read that brings more at most, bytes, is one request: 64 KiB of data to write and what comes before them. */
@@ -153,7 +151,7 @@ export class EagerSocket implements Duplex {
     const now = performance.now();
     this.attention.note(this, now);
     // The continuation of a long request is not a turn.
-    if (answered) this.#count(into, count ?? 0, now, now - start <= SOON_MS);
+    if (answered) this.#count(into, count ?? 0, now, now - start <= this.attention.soonMs);
     if (this.#findable) this.#find(now);
     return count;
   }

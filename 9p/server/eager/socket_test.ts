@@ -4,13 +4,14 @@ import { hammer, pair, TGETATTR } from "./testing/peers.ts";
 import { Attention } from "./attention.ts";
 import { EagerSocket } from "./socket.ts";
 import { Descriptor } from "./descriptor.ts";
+import { eventually } from "../../../tests/support/slowness.ts";
 import { recordLatency } from "../../../tests/support/record_latency.ts";
 
 const ignore = !Descriptor.isPossible;
 
-/** An attention that polls from the first turn that may. */
+/** An attention that polls from the first turn that may, however slowly a busy machine lets the client ask. */
 function polling(): Attention {
-  const attention = new Attention();
+  const attention = new Attention(Infinity);
   Object.defineProperty(attention.trial, "polls", { get: () => true, set: () => {} });
   return attention;
 }
@@ -93,19 +94,19 @@ Deno.test({
   async fn() {
     using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const attention = polling();
-    const child = hammer(listener.addr.port, 1200);
+    const child = hammer(listener.addr.port, 600_000);
     const socket = new EagerSocket(await listener.accept(), attention);
-    const serving = echo(socket);
-    let wasEager = false;
+    // The connection may be reset when the client is killed.
+    const serving = echo(socket).catch(() => assert.ok(isKilled));
+    let isKilled = false;
+    await eventually(() => socket.isEager, "the socket polls");
     const late: number[] = [];
     for (const end = performance.now() + 500; performance.now() < end;) {
       const start = performance.now();
       // The delay of this timer is what is measured.
       await new Promise((wake) => setTimeout(wake, 1));
       late.push(performance.now() - start);
-      wasEager ||= socket.isEager;
     }
-    assert(wasEager);
     const connecting = Deno.connect({ hostname: "127.0.0.1", port: listener.addr.port });
     const [server, client] = await Promise.all([listener.accept(), connecting]);
     client.setNoDelay();
@@ -120,6 +121,8 @@ Deno.test({
       await new Promise((wake) => setTimeout(wake, 15));
     }
     client.close();
+    isKilled = true;
+    child.kill();
     await Promise.all([serving, servingSecond, child.output()]);
     socket.close();
     second.close();
