@@ -1,5 +1,5 @@
 /** `sql` compares and sorts by meaning. The expected rows follow from the order of the lists here, and not from SQLite. */
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, equal, match, notEqual } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { slow } from "../../tests/support/form.ts";
@@ -60,6 +60,9 @@ const KINDS: Readonly<Record<string, Kind>> = {
     constants: ["'2024-02-29T23:30:00Z'"],
   },
   "times of day": { cells: ["9:05", "1:00 PM", "13:00", "11:30 PM"], constants: ["'13:00:00'"] },
+  "durations": { cells: ["9:30", "36:00", "36:00:00", "100:15:00"], constants: ["'36:00:00'"] },
+  "durations of days": { cells: ["47:00", "49:00", "49:00:00.0", "1000:00"], constants: [] },
+  "negative durations": { cells: ["-10:00:00.5", "-10:00", "-10:00:00", "0:15"], constants: [] },
 };
 
 const QUICK_KINDS = ["euros", "long ids", "dates with dots", "ISO zones", "times of day"];
@@ -96,11 +99,12 @@ const WITHOUT_CONSTANT: Readonly<Record<string, string>> = {
 const module = await Deno.readFile(join(galleryFolder("sql"), "module.wasm"));
 
 /** The rows of the result without its header, or the error. */
-function answer(query: string, csv: string): string {
+function answer(query: string, csv: string, randomByte?: number): string {
   const { stdout, stderr, exitCode } = runOnV8(
     module,
     [`query=${query}`, "types=true", "tidy=true"],
     Buffer.from(csv),
+    { randomByte },
   );
   if (exitCode !== 0) return `fails: ${Buffer.from(stderr)}`;
   return Buffer.from(stdout).toString().trim().split("\n").slice(1).join(" ");
@@ -158,4 +162,50 @@ Deno.test("sql compares booleans in any letter case", () => {
     [`select sum(v) from input where v in (${constant})`, "3"] as const,
   ]);
   deepEqual(mistakes(queries, tableOf(["FALSE", "true", "TRUE", "True"])), []);
+});
+
+slow.test("sql compares a copy in another table by meaning", () => {
+  const copies = [
+    "create table t as select * from input",
+    "create table t(n, v text); insert into t select n, v from input",
+    "create table t as select n, v from input; update t set n = n, v = v",
+  ];
+  // A copy has no order of its own, so a query must name the column where it is compared.
+  const namesColumn = (query: string) => !query.includes("using");
+  for (const name of ["times of day", "dates with dots", "ISO zones", "durations", "long ids"]) {
+    const { cells, constants } = KINDS[name];
+    const queries = [
+      ...withConstant(constants[0]),
+      ...Object.entries(WITHOUT_CONSTANT).filter(([query]) => namesColumn(query)),
+      ["select * from input order by 2 desc limit 1", `4,${cells[3].replace(/.* .*/, '"$&"')}`],
+    ];
+    const onCopies = copies.flatMap((copy) =>
+      queries.map(([query, rows]) => [`${copy}; ${query.replaceAll("input", "t")}`, rows] as const)
+    );
+    const summary = "create table t as select n, max(v) as last from input where n < 5 group by n";
+    onCopies.push([`${summary}; select n from t order by last, n`, "1 2 3 4"]);
+    deepEqual(mistakes(onCopies, tableOf(cells)), [], name);
+  }
+});
+
+slow.test("sql ranks times with the name of a zone rightly, or not at all", () => {
+  const csv = "v\n10/1/2025 9:00 EST\n2/15/2025 9:00 EST\n";
+  match(answer("select max(v) from input", csv), /^fails: .* a zone's name is not read/);
+  match(answer("select v from input order by v", "v\n9:00 AM CET\n1:00 PM CET\n"), /^fails: /);
+  equal(answer("select count(distinct v) from input", csv), "2");
+  equal(
+    answer("select max(unixepoch(replace(v, 'EST', '-05:00'))) from input", csv.replace("10/1", "10/13")),
+    String(Date.parse("2025-10-13T09:00-05:00") / 1000),
+  );
+  equal(
+    answer("select max(v) from input", "v\n2025-10-01 09:00 EDT\n2025-02-15 09:00 EST\n"),
+    '"2025-10-01 09:00 EDT"',
+  );
+});
+
+slow.test("sql's random values follow from the sandbox's random bytes", () => {
+  for (const query of ["select random()", "select hex(randomblob(8))"]) {
+    equal(answer(query, "a\n1\n", 1), answer(query, "a\n1\n", 1));
+    notEqual(answer(query, "a\n1\n", 1), answer(query, "a\n1\n", 2));
+  }
 });

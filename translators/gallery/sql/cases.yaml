@@ -641,3 +641,12 @@
   input: "a\n5 USD\n10 EUR\n"
   fails: true
   message: would not be ranked
+- name: a duration may be longer than a day
+  with: { query: "select max(v) v from input" }
+  input: "v\n9:30\n23:00\n36:00\n"
+  output: "v\n36:00\n"
+- name: a duration is not taken for NULL by a function of times
+  with: { query: "select time(v) from input" }
+  input: "v\n9:30\n36:00\n"
+  fails: true
+  message: cannot be read as a date

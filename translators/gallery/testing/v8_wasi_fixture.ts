@@ -24,13 +24,15 @@ export interface V8Options {
   readonly readBytesMax?: number;
   /** For a tree translator, whose input is a regular file. */
   readonly env?: Environment;
+  /** `random_get` gives only this. */
+  readonly randomByte?: number;
 }
 
 export function runOnV8(
   bytes: Uint8Array<ArrayBuffer>,
   args: readonly string[],
   stdin: Uint8Array,
-  { readBytesMax = Infinity, env }: V8Options = {},
+  { readBytesMax = Infinity, env, randomByte = 0x55 }: V8Options = {},
 ): RunResult {
   const module = compiled.get(bytes) ?? new WebAssembly.Module(bytes);
   compiled.set(bytes, module);
@@ -144,7 +146,7 @@ export function runOnV8(
       return SUCCESS;
     },
     random_get(buffer: number, length: number) {
-      memoryBytes().fill(0x55, buffer, buffer + length);
+      memoryBytes().fill(randomByte, buffer, buffer + length);
       return SUCCESS;
     },
     sched_yield: () => SUCCESS,

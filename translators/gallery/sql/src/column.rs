@@ -19,8 +19,8 @@ use crate::units::{Amount, is_label, misordered_amount};
 use crate::usage::{Bound, Constant, Query, Use};
 use crate::written_date::{BYTES_MAX, Reading, is_overlong_date};
 
-/// A column that consists mostly of overlong dates shows that in its first cells.
-const SAMPLED_CELLS: usize = 100;
+/// A column that consists mostly of overlong dates, or of times with a zone's name, shows that in its first cells.
+pub const SAMPLED_CELLS: usize = 100;
 /// Up to so many digits, a whole number fits 64 bits.
 const DIGITS_MAX: usize = 18;
 /// The names of the collations for dates, and for numbers beyond 64 bits.

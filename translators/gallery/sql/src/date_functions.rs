@@ -93,9 +93,9 @@ fn make_readable(value: &mut Value, dates: &Dates) -> Result<Option<String>> {
     Ok(None)
 }
 
-/// Times such as 24:30 and 10:00:00.5.5 can be sorted, but SQLite's functions give NULL for them.
+/// Times such as 24:30, 36:00 and 10:00:00.5.5 can be sorted, but SQLite's functions give NULL for them.
 fn has_valid_time(iso: &str) -> Result<bool> {
-    let is_doubtful = iso.contains("24:") || iso.contains('.');
+    let is_doubtful = !is_iso(iso) || iso.contains("24:") || iso.contains('.');
     Ok(!is_doubtful || built_in("julianday", &[Value::Text(iso.into())])? != Value::Null)
 }
 

@@ -14,7 +14,7 @@ use crate::written_date::{ORDERS, Order, Reading, read, to_iso};
 /// How a column writes its dates.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Spelling {
-    /// Times of day alone.
+    /// Times of day alone, or durations.
     Times,
     /// All begin like 2025-01-15.
     Iso,
@@ -39,17 +39,19 @@ impl Dates {
     }
 
     /// Reads one file's column, in which 13/02/2025 shows that 01/02/2025 is in February. None unless the column consists
-    /// mostly of dates, or wholly of times.
+    /// mostly of dates, or wholly of times and durations.
     pub fn learn(&mut self, table: &Table, column: usize) -> Option<Spelling> {
         if table.types[column] != Type::Text {
             return None;
         }
         let cells = || table.column(column).map(|cell| cell.text).filter(|text| !is_missing(text));
-        if cells().next().is_some() && cells().all(is_like_time) {
+        if cells().next().is_some() && cells().all(|text| is_like_time(text) || is_duration(text)) {
             let times: BTreeSet<&str> = cells().collect();
-            let readings = times
-                .into_iter()
-                .map(|text| Some((text.to_owned(), Reading::Date(to_iso(text, Order::DayFirst)?))));
+            let readings = times.into_iter().map(|text| {
+                let time =
+                    to_iso(text, Order::DayFirst).or_else(|| is_duration(text).then(|| text.into()))?;
+                Some((text.to_owned(), Reading::Date(time)))
+            });
             self.known.extend(readings.collect::<Option<Vec<_>>>()?);
             return Some(Spelling::Times);
         }
@@ -137,6 +139,13 @@ fn is_like_time(text: &str) -> bool {
     parts.is_some_and(|(hour, rest)| {
         hour.len() <= 2 && matches!(rest.as_bytes(), [b'0'..=b'9', b'0'..=b'9', ..])
     })
+}
+
+/// Such as 36:00, 120:15:30 or -0:45.
+fn is_duration(text: &str) -> bool {
+    Instant::parse(text).is_some()
+        && !is_iso(text)
+        && text.split(':').skip(1).all(|part| matches!(part.as_bytes(), [b'0'..=b'5', ..]))
 }
 
 /// A quick test, which also keeps out a version such as 1.2.10 and a time of day.

@@ -9,6 +9,11 @@ const DAY_MINUTES: i32 = 24 * 60;
 const MIDNIGHT: [u8; 19] = *b"0000-00-00 00:00:00";
 /// Where the time of day begins in that form.
 const CLOCK_AT: usize = 11;
+/// Of a duration.
+const HOUR_DIGITS_MAX: usize = 5;
+const SECOND_NANOS: i64 = 1_000_000_000;
+/// More than any duration, so that a negative one plus this has 18 digits and no sign.
+const BIAS_NANOS: i64 = 500_000_000 * SECOND_NANOS;
 
 /// A text that sorts by time: `2025-01-15 09:00:00.5` in UTC. It is in two parts, so that a comparison allocates nothing.
 pub struct Instant<'a> {
@@ -18,7 +23,7 @@ pub struct Instant<'a> {
 }
 
 impl<'a> Instant<'a> {
-    /// Reads a date, a date with a time, or a time alone. Without a zone it is UTC, as for SQLite's functions.
+    /// Reads a date, a date with a time, a time alone or a duration. Without a zone it is UTC, as for SQLite's functions.
     pub fn parse(text: &'a str) -> Option<Self> {
         let bytes = text.as_bytes();
         let mut head = MIDNIGHT;
@@ -33,7 +38,17 @@ impl<'a> Instant<'a> {
         } else {
             bytes
         };
-        let [_, _, b':', _, _, rest @ ..] = clock else { return None };
+        let (sign, clock) = match clock {
+            [b'-', unsigned @ ..] if !has_day => (-1, unsigned),
+            _ => (1, clock),
+        };
+        let hour_digits =
+            if has_day { 2 } else { clock.iter().take_while(|byte| byte.is_ascii_digit()).count() };
+        if !(1..=HOUR_DIGITS_MAX).contains(&hour_digits) {
+            return None;
+        }
+        let (hour, clock) = clock.split_at_checked(hour_digits)?;
+        let [b':', _, _, rest @ ..] = clock else { return None };
         let (second, rest) = match rest {
             [b':', _, _, after @ ..] => (number(&rest[1..3])?, after),
             _ => (0, rest),
@@ -44,7 +59,7 @@ impl<'a> Instant<'a> {
             }
             _ => rest.split_at(0),
         };
-        let minutes = number(&clock[..2])? * 60 + number(&clock[3..5])? - offset_minutes(zone)?;
+        let minutes = number(hour)? * 60 + number(&clock[1..3])? - offset_minutes(zone)?;
         let days = minutes.div_euclid(DAY_MINUTES);
         write(&mut head[11..13], minutes.rem_euclid(DAY_MINUTES) / 60);
         write(&mut head[14..16], minutes.rem_euclid(60));
@@ -54,11 +69,16 @@ impl<'a> Instant<'a> {
             add_days(&mut head, days)?;
             return Some(Self { head, head_len: head.len(), tail });
         }
-        // A time that UTC puts on the day before or after must not wrap around.
-        let start = if days == 0 { CLOCK_AT } else { CLOCK_AT - 1 };
-        head[CLOCK_AT - 1] = if days < 0 { b'-' } else { b'9' };
-        head.copy_within(start.., 0);
-        Some(Self { head, head_len: head.len() - start, tail })
+        let fraction_nanos = number(&std::array::from_fn::<_, 9, _>(|at| *tail.get(at).unwrap_or(&b'0')))?;
+        let nanos = sign * (i64::from(minutes * 60 + second) * SECOND_NANOS + i64::from(fraction_nanos));
+        if days == 0 && nanos >= 0 {
+            head.copy_within(CLOCK_AT.., 0);
+            return Some(Self { head, head_len: head.len() - CLOCK_AT, tail });
+        }
+        // A duration, or a time that UTC puts on the day before or after, must not wrap around.
+        head[0] = if nanos < 0 { b'-' } else { b'9' };
+        write(&mut head[1..], nanos + BIAS_NANOS);
+        Some(Self { head, head_len: head.len(), tail: &[] })
     }
 
     /// Any other text keeps its spelling, so the start of a date, such as `2025-01`, sorts in the right place.
@@ -123,7 +143,8 @@ fn number(digits: &[u8]) -> Option<i32> {
     digits.iter().try_fold(0, |sum, digit| digit.is_ascii_digit().then(|| sum * 10 + i32::from(digit - b'0')))
 }
 
-fn write(digits: &mut [u8], mut number: i32) {
+fn write(digits: &mut [u8], number: impl Into<i64>) {
+    let mut number: i64 = number.into();
     for digit in digits.iter_mut().rev() {
         *digit = b'0' + number.rem_euclid(10) as u8;
         number /= 10;

@@ -6,6 +6,7 @@ mod date_functions;
 mod dates;
 mod inputs;
 mod instant;
+mod randomness;
 mod reads;
 mod result;
 mod rewrite;
@@ -14,6 +15,7 @@ mod temporary_files;
 mod units;
 mod usage;
 mod written_date;
+mod zone_names;
 
 use std::process::ExitCode;
 
@@ -32,6 +34,7 @@ use usage::Query;
 
 fn main() -> ExitCode {
     temporary_files::register();
+    randomness::register();
     filter::run(
         &parameter_names(&["query", "to", "guard", "dates", "filename"]),
         |parameters, input, output| {

@@ -1,4 +1,4 @@
-//! Tells SQLite what the query means where a column's type does not reach: in constants, and behind functions such as `max`.
+//! Tells SQLite what the query means where a column's type does not reach: in constants, behind functions such as `max`, and in copies.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,12 @@ use crate::usage::Query;
 /// The query that is run. The names of the result's columns still come from the user's.
 pub fn rewrite(query: &Query, columns: &[Column]) -> String {
     let mut edits = BTreeMap::new();
-    for column in columns.iter().filter(|column| column.is_read()) {
+    for (index, column) in columns.iter().enumerate().filter(|(_, column)| column.is_read()) {
         if let Some(collation) = column.collation() {
+            let place = columns[..=index].iter().filter(|other| other.table == column.table).count();
+            for at in query.uses_of_copy(&column.name, place) {
+                edits.insert(at, format!("{} collate {collation} ", query.source(at)));
+            }
             for at in query.order_losses(&column.name) {
                 edits.insert(at, format!("{} collate {collation} ", query.source(at)));
                 // Without a name, a column is called as it is written, and an outer query or a new table sees that.

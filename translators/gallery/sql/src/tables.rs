@@ -14,6 +14,7 @@ use crate::dates::Dates;
 use crate::inputs::Files;
 use crate::reads::Reads;
 use crate::usage::Query;
+use crate::zone_names;
 
 /// SQLite's.
 const COLUMNS_MAX: usize = 2000;
@@ -55,6 +56,7 @@ pub fn load<'a>(
             .check_number_bounds(query)?
             .with_dates(dates, place, &uses, query)?
             .check_date_bounds(dates, query)
+            .and_then(|column| zone_names::check_order(column, place, query))
     });
     let columns: Vec<Column> = columns.collect::<Result<_, _>>()?;
     create(connection, table, &columns, dates).map_err(Failure::input)?;

@@ -1,6 +1,7 @@
 //! How a query uses a column, from the words around its name. In doubt, the query computes with it.
 
 mod bounds;
+mod copies;
 mod date_uses;
 mod operands;
 

@@ -106,7 +106,7 @@ impl Query {
         (1..self.tokens.len()).filter(is_start).nth(number.checked_sub(1)?)
     }
 
-    fn is_sort_key(&self, at: usize) -> bool {
+    pub(super) fn is_sort_key(&self, at: usize) -> bool {
         let clause = self.context(at).0;
         self.starts_item(at)
             && self.is_whole_side(at)
@@ -115,7 +115,7 @@ impl Query {
     }
 
     /// Whether no operator takes the token as its operand.
-    fn is_whole_side(&self, at: usize) -> bool {
+    pub(super) fn is_whole_side(&self, at: usize) -> bool {
         let operators = ["+", "-", "*", "/", "%", "||", "->", "->>", "=", "is", "like", "in", "collate"];
         !operators.contains(&self.before(at)) && !operators.contains(&self.at(at + 1))
     }

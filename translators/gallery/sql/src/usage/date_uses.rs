@@ -58,8 +58,7 @@ const AFTER_EXPRESSION: &[&str] = &[
 impl Query {
     /// Whether every mention of a column of written dates is known to be right. `dated` has the names of all such columns.
     pub fn treats_as_dates(&self, column: &str, dated: &[String]) -> bool {
-        // A copy in another table has no collation.
-        if self.needs_order() && (self.has("table") || self.has("insert")) {
+        if self.may_order_renamed_copy(column) {
             return false;
         }
         let names = self.names_of(column);
