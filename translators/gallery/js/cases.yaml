@@ -221,3 +221,29 @@
   input: "[0.12345678901234567891]"
   fails: true
   message: compare String(value)
+
+- name: a long decimal is formatted from its digits
+  with:
+    code: >-
+      json.map((one) => [one.toFixed(2), one.toFixed(), one.toPrecision(19), one.toPrecision(3), one.toExponential()].join(" ")).join("\n")
+  input: "[12345678901234567.89, -99999999999999999.995, 0.00512345678901234567891]"
+  output: "12345678901234567.89 12345678901234568 12345678901234567.89 1.23e+16 1.234567890123456789e+16\n\
+    -100000000000000000.00 -100000000000000000 -100000000000000000.0 -1.00e+17 -9.9999999999999999995e+16\n\
+    0.01 0 0.005123456789012345679 0.00512 5.12345678901234567891e-3"
+
+- name: a long integer is not looked up among rounded literals
+  with: { code: "new Set([1800000000000000001]).has(json)" }
+  input: "1800000000000000001"
+  fails: true
+  message: write the number as 1800000000000000001n
+
+- name: nor is a long decimal
+  with: { code: "new Map([[0.12345678901234567891, 1]]).get(json)" }
+  input: "0.12345678901234567891"
+  fails: true
+  message: compare String(value)
+
+- name: other lookups of long numbers work
+  with: { code: "[new Map([[json, 0]]).get(json), new Set([5]).has(json), new Set([1800000000000000001n]).has(json)].join()" }
+  input: "1800000000000000001"
+  output: 0,false,true

@@ -6,10 +6,13 @@ const INTEGER = /^-?\d+$/;
 const PARTS = /^-?(\d+)\.?(\d*)(?:e([-+]?\d+))?$/i;
 /** Of `toPrecision`. */
 const PRECISION_MAX = 100;
+/** `toFixed` of 1e999999999 would fill the memory with zeros. */
+const WHOLE_DIGITS_MAX = 1000;
 
 /** By their values, so that `===`, `Set` and `Map` treat equal ones as equal. */
 const decimals = new Map<string, LongDecimal>();
 let hasLongNumbers = false;
+let watchesLookups = false;
 
 export function parseJson(text: string): unknown {
   return host.parseJson(text, numberOf);
@@ -51,6 +54,51 @@ export class LongDecimal extends Number {
   toJSON(): object {
     return rawJSON(this.#text);
   }
+
+  override toFixed(places = 0): string {
+    // As for a number, this fails if the argument is out of range.
+    const count = (0).toFixed(places).slice("0.".length).length;
+    const { digits, exponent } = partsOf(this.#text);
+    if (exponent > WHOLE_DIGITS_MAX) return this.#text;
+    const kept = rounded(digits, exponent + count).padStart(count + 1, "0");
+    return this.#sign + withPoint(kept, kept.length - count);
+  }
+
+  override toExponential(places?: number): string {
+    const { digits, exponent } = this.#significant(places === undefined ? undefined : Math.trunc(places) + 1);
+    return `${this.#sign}${withPoint(digits, 1)}e${exponent > 0 ? "+" : ""}${exponent - 1}`;
+  }
+
+  override toPrecision(precision?: number): string {
+    if (precision === undefined) return this.#text;
+    const { digits, exponent } = this.#significant(Math.trunc(precision));
+    if (exponent < -5 || exponent > digits.length) return this.toExponential(digits.length - 1);
+    const zeros = "0".repeat(Math.max(1 - exponent, 0));
+    return this.#sign + withPoint(zeros + digits, Math.max(exponent, 1));
+  }
+
+  get #sign(): string {
+    return this.#text.startsWith("-") ? "-" : "";
+  }
+
+  /** As `partsOf`, but rounded to so many digits. */
+  #significant(count: number | undefined): { digits: string; exponent: number } {
+    const parts = partsOf(this.#text);
+    if (count === undefined) return parts;
+    if (!(count >= 1 && count <= PRECISION_MAX + 1)) throw new RangeError("invalid number of digits");
+    const kept = rounded(parts.digits, count);
+    return { digits: kept.slice(0, count), exponent: parts.exponent + kept.length - count };
+  }
+}
+
+/** The first digits, with a half rounded up. A carry makes one more. */
+function rounded(digits: string, count: number): string {
+  if (count < 0) return "0";
+  return String(BigInt(digits.slice(0, count).padEnd(count, "0")) + (digits[count] >= "5" ? 1n : 0n));
+}
+
+function withPoint(digits: string, at: number): string {
+  return at < digits.length ? `${digits.slice(0, at)}.${digits.slice(at)}` : digits;
 }
 
 /** For a replacer of `JSON.stringify`, which refuses a bigint. */
@@ -99,9 +147,36 @@ function expectLongNumbers(): void {
     });
   }
   // In `row.id === 1800000000000000001` the literal is rounded, so no row would match.
-  host.watchComparisons((value) => {
-    if (typeof value !== "bigint" && !(value instanceof LongDecimal)) return undefined;
-    const exact = typeof value === "bigint" ? `write the number as ${value}n` : "compare String(value)";
-    return `${value} is compared with a number that is too short for its digits: ${exact}\n`;
+  host.watchComparisons((value) => isLong(value) ? `${refusalOfComparison(value)}\n` : undefined);
+  watchLookups();
+}
+
+/** Makes a lookup fail that misses a long number because the collection has the rounded one. */
+export function watchLookups(): void {
+  if (watchesLookups) return;
+  watchesLookups = true;
+  watchLookup(Set.prototype, "has");
+  watchLookup(Map.prototype, "has");
+  watchLookup(Map.prototype, "get");
+}
+
+function watchLookup(prototype: Set<unknown> | Map<unknown, unknown>, name: "has" | "get"): void {
+  const lookUp = Reflect.get(prototype, name);
+  const { has } = prototype;
+  // Unlike an assignment, this does not fail if the script has frozen the prototype.
+  Reflect.set(prototype, name, function (this: object, key: unknown): unknown {
+    const found = lookUp.call(this, key);
+    if (found || !hasLongNumbers || !isLong(key) || has.call(this, key)) return found;
+    if (has.call(this, parseFloat(`${key}`))) throw new RangeError(refusalOfComparison(key));
+    return found;
   });
+}
+
+function isLong(value: unknown): value is bigint | LongDecimal {
+  return typeof value === "bigint" ? !Number.isSafeInteger(Number(value)) : value instanceof LongDecimal;
+}
+
+function refusalOfComparison(value: bigint | LongDecimal): string {
+  const exact = typeof value === "bigint" ? `write the number as ${value}n` : "compare String(value)";
+  return `${value} is compared with a number that is too short for its digits: ${exact}`;
 }
