@@ -16,6 +16,8 @@ const WAIT_MS_MIN = 10_000;
 const NONBLOCK_MS = 3000;
 /** A script is told only of a longer wait, since cron mails every line. */
 const SILENT_MS = 5000;
+/** After this time, the node looks for late changes while `lock` exits. */
+const LATE_END_MS = 5000;
 const RETRY_MS = 250;
 
 /** Waits until the node shows the changes of earlier holders. Returns why the command must not run. */
@@ -131,6 +133,17 @@ async function recordChanges(
     }
     held.waiting.emit();
     if (uptimeMs() >= warnMs) warnOnce(`The lock ${visible(lock)} waits for ${visible(answer.waitsFor)}`);
+  }
+}
+
+/** Tells the node that the command of a lost lock has ended, so that it can look for changes that came too late. */
+export async function tellLateEnd(held: HeldLease): Promise<void> {
+  const endMs = uptimeMs() + LATE_END_MS;
+  while (uptimeMs() < endMs) {
+    // The node answers that the lease is gone when it has looked. One that is down has forgotten the command.
+    const answer = await askAnew(held.connectOptions, { kind: "finish", ...held.lease }, LATE_END_MS)
+      .catch(() => undefined);
+    if (answer?.state !== "waiting") return;
   }
 }
 

@@ -12,7 +12,7 @@ import { note, print, printJson, visible, warn } from "../base/output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { progress } from "../base/terminal/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
-import { awaitEarlierChanges, giveBack, handOver } from "./handover.ts";
+import { awaitEarlierChanges, giveBack, handOver, tellLateEnd } from "./handover.ts";
 
 const TTL_SECONDS = 30;
 
@@ -56,7 +56,8 @@ The command starts when this node shows what earlier holders changed in shared
 volumes and their synced folders. If those changes do not arrive, it does not
 run, and the exit code is ${NOT_HELD} too. It is also ${NOT_HELD} if the command may have changed
 shared files, and the lock was not released before its lease ran out. After a
-holder has lost the lock, it is ${NOT_HELD} while a file of the lock has a conflict.
+holder has lost the lock, it is ${NOT_HELD} while a file of the lock has a conflict, or
+until you have checked the files with which that holder may have undone work.
 
 Examples:
   lux9 lock backup ./backup.sh
@@ -131,7 +132,10 @@ async function run(job: Job, waiter: LockWaiter, ttlMs: number, options: Options
     { ttlMs, sentMs: held.sentMs },
   );
   if (outcome === "lost") {
-    giveUp(`The lock ${visible(waiter.lock)} was lost while the command ran: ${held.trouble}`);
+    const message = `The lock ${visible(waiter.lock)} was lost while the command ran: ${held.trouble}`;
+    held.stopRenewing();
+    if (hasHandover) await tellLateEnd(held);
+    giveUp(message);
   }
   held.waiting.subscribe(() => job[Symbol.dispose]());
   if (hasHandover && outcome !== "unstarted") {

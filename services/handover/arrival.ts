@@ -34,12 +34,16 @@ export class Arrival {
     readonly signal: AbortSignal,
   ) {}
 
-  /** Throws `Stalled` if changes do not arrive, or may have been undone. Returns warnings. */
-  async run(): Promise<string[]> {
+  /**
+   * Throws `Stalled` if changes do not arrive, or may have been undone. Returns warnings.
+   * `checkLost` lets this node's lost holders report their late changes.
+   */
+  async run(checkLost: () => Promise<void>): Promise<string[]> {
     const mustCatchUp = this.note.caughtUp?.includes(this.host.agreed.member) === false;
     const replicas = replicasOf(this.host);
     for (const replica of replicas) if (!replica.isPaused) await this.#awaitReplica(replica, mustCatchUp);
-    const undone = await undoneChange(this.host, this.note);
+    await checkLost();
+    const undone = await undoneChange(this.host, this.lease, this.note);
     if (undone) throw new Stalled(undone);
     const paused = replicas.filter(({ isPaused }) => isPaused);
     this.hasCaughtUp = mustCatchUp && paused.length === 0;
@@ -159,7 +163,8 @@ export class Arrival {
   }
 }
 
-function has({ index }: VolumeStore, change: Change): boolean {
+/** Whether a replica has the records of a change. */
+export function has({ index }: VolumeStore, change: Change): boolean {
   const number = index.authors().find(({ author }) => author === change.author)?.number ?? 0;
   return number >= lastRecordOf(change);
 }

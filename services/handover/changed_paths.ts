@@ -7,6 +7,13 @@ import type { Change } from "./note.ts";
 /** A lock that is always used on one node has one long span. Only its last records are looked up. */
 const RECORDS_MAX = 1000;
 
+export interface ChangedPaths {
+  readonly known: string[];
+  /** Old and new paths, the latest move first. */
+  readonly moves: [string, string][];
+  readonly hasUnknown: boolean;
+}
+
 /**
  * The paths that these records have changed, from the volume's root. Records that arrived together with them count too.
  * Edited files come before new and removed names.
@@ -16,7 +23,7 @@ export async function changedPaths(
   store: VolumeStore,
   changes: readonly Change[],
   shownOf: (change: Change) => number,
-): Promise<{ known: string[]; hasUnknown: boolean }> {
+): Promise<ChangedPaths> {
   const { index } = store;
   const transactions = new Set<number>();
   let hasUnknown = false;
@@ -33,6 +40,7 @@ export async function changedPaths(
   }
   const edited = new Set<string>();
   const paths = new Set<string>();
+  const moves: [string, string][] = [];
   const slice = new Slice();
   for (const seq of transactions) {
     await slice.yieldIfDue();
@@ -40,8 +48,10 @@ export async function changedPaths(
       // A directory gets a new time with every name in it, and would stand for all of them.
       if (difference.kind === "changed" && difference.what.every((what) => what === "time")) continue;
       (difference.kind === "changed" ? edited : paths).add(difference.path);
-      if (difference.kind === "moved") paths.add(difference.from);
+      if (difference.kind !== "moved") continue;
+      paths.add(difference.from);
+      moves.push([difference.from, difference.path]);
     }
   }
-  return { known: [...edited.union(paths)], hasUnknown };
+  return { known: [...edited.union(paths)], moves, hasUnknown };
 }

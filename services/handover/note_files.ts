@@ -5,6 +5,7 @@ import type { Ledger, Unnamed } from "../../mesh/consensus/ledger/mod.ts";
 import { NOTE, type Note } from "./note.ts";
 
 const FOLDER = ".locks";
+const REPORT_SUFFIX = ".late";
 /** Notes take at most a tenth of the entries of `/agreed`, and a sixteenth of its bytes. */
 const NOTES_MAX = 1000;
 const BYTES_MAX = 4 * 1024 * 1024;
@@ -15,6 +16,11 @@ const SPARE_NOTES = 50;
 export function notePath(lease: string): string {
   const name = lease.slice("lock/".length);
   return `${FOLDER}/${/^\w[\w@-]*$/.test(name) ? name : `=${hash("sha256", name, "hex").slice(0, 32)}`}`;
+}
+
+/** The path of the report about a lock's late changes. No note has a dot in its name. */
+export function reportPath(lease: string): string {
+  return notePath(lease) + REPORT_SUFFIX;
 }
 
 /** Undefined for a note that is missing or malformed, as if its holder had crashed. */
@@ -44,7 +50,7 @@ function removals(ledger: Ledger, kept: string): Unnamed[] {
     return [];
   }
   const files = ledger.all("files").filter(([path, { data }]) =>
-    path.startsWith(`${FOLDER}/`) && path !== kept && data !== undefined
+    path.startsWith(`${FOLDER}/`) && path !== kept && !path.endsWith(REPORT_SUFFIX) && data !== undefined
   );
   const sizeOf = (data = "") => Buffer.byteLength(data, "base64");
   let bytes = files.reduce((sum, [, { data }]) => sum + sizeOf(data), 0);

@@ -7,7 +7,8 @@ import { undoneChange } from "./undone_change.ts";
 import { Arrival, Stalled } from "./arrival.ts";
 import { type Baseline, baselineOf, ownChanges } from "./own_changes.ts";
 import { type Host, meshOf } from "./host.ts";
-import { type Additions, nextNote, type Note, noteFound } from "./note.ts";
+import { LostTurns } from "./lost_turns.ts";
+import { type Additions, type Change, nextNote, type Note, noteFound } from "./note.ts";
 import { noteChanges, notePath, readNote } from "./note_files.ts";
 
 /** A request is answered after this time, so that the command can say what it waits for. */
@@ -18,9 +19,8 @@ const SHOWN_MAX = 10_000;
 interface Turn extends Held {
   readonly fence: number;
   readonly note: Note;
-  /** Aborts the wait for earlier changes, and the search for the command's own. */
+  /** Aborts the wait for earlier changes. */
   readonly waiting: AbortController;
-  readonly ending: AbortController;
   /** Undefined if the node has restarted since the command began. */
   arrival?: Arrival;
   arriving?: Promise<Waited>;
@@ -29,6 +29,8 @@ interface Turn extends Held {
   /** Whether the command has the changes of earlier holders, as it has unless it skips the wait. */
   isInSync?: boolean;
   finishing?: Promise<Waited>;
+  /** The command's own changes, once `finishing` is done. */
+  changes?: readonly Change[];
   additions?: Additions;
 }
 
@@ -40,12 +42,19 @@ export class Turns {
   /** For each lock, volume and author, the last record that the folders were seen to show. */
   readonly #shown = new Map<string, number>();
   readonly #unsubscribe: () => void;
-  #isClosed = false;
+  readonly #closing = new AbortController();
+  readonly #lost: LostTurns;
 
   constructor(host: Host) {
     this.#host = host;
+    this.#lost = new LostTurns(host, this.#closing.signal);
     this.#unsubscribe = host.agreed.progressed.subscribe(() => {
-      for (const turn of this.#turns.values()) if (this.#fenceOf(turn) === undefined) this.#end(turn);
+      for (const turn of this.#turns.values()) {
+        if (this.#fenceOf(turn) !== undefined) continue;
+        this.#end(turn);
+        this.#keepIfLost(turn);
+      }
+      this.#lost.notesChanged();
     });
   }
 
@@ -65,10 +74,12 @@ export class Turns {
   }
 
   async finish(held: Held): Promise<Waited> {
+    const waiting: Waited = { state: "waiting", waitsFor: "the command's changes to reach their volumes" };
+    const ending = this.#lost.end(held.holder);
+    if (ending && !await within(ANSWER_MS, ending.then(() => true))) return waiting;
     const turn = this.#turnOf(held);
     turn.waiting.abort();
-    const answer = await within(ANSWER_MS, turn.finishing ??= this.#finish(turn));
-    return answer ?? { state: "waiting", waitsFor: "the command's changes to reach their volumes" };
+    return await within(ANSWER_MS, turn.finishing ??= this.#finish(turn)) ?? waiting;
   }
 
   writeNote({ holder }: Held): void {
@@ -101,14 +112,14 @@ export class Turns {
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#closing.abort();
     this.#unsubscribe();
     for (const turn of this.#turns.values()) this.#end(turn);
   }
 
   async #arrive(turn: Turn, arrival: Arrival, skips: boolean): Promise<Waited> {
     try {
-      const warnings = skips ? [] : await arrival.run();
+      const warnings = skips ? [] : await arrival.run(() => this.#lost.check(turn.name));
       turn.baseline = await baselineOf(this.#host);
       turn.isInSync = !skips;
       return { state: "done", warnings };
@@ -131,8 +142,10 @@ export class Turns {
       this.#host,
       note,
       baseline,
-      turn.ending.signal,
+      this.#closing.signal,
     );
+    turn.changes = changes;
+    this.#lost.exclude(turn.name, changes);
     turn.additions = {
       fence,
       changes: [...arrival?.late ?? [], ...changes],
@@ -143,7 +156,7 @@ export class Turns {
     };
     // The changes of a holder that lost the lock can also arrive while the command runs.
     const handed = nextNote(note, turn.additions, () => true);
-    const undone = turn.isInSync ? await undoneChange(this.#host, handed) : undefined;
+    const undone = turn.isInSync ? await undoneChange(this.#host, turn.name, handed) : undefined;
     return {
       state: "done",
       warnings,
@@ -154,7 +167,7 @@ export class Turns {
 
   #turnOf({ name, holder }: Held): Turn {
     const { agreed } = this.#host;
-    if (this.#isClosed) throw new NineError("ENOTCONN", "The node is stopping");
+    if (this.#closing.signal.aborted) throw new NineError("ENOTCONN", "The node is stopping");
     const fence = this.#fenceOf({ name, holder });
     if (fence === undefined) {
       throw new NineError("ESTALE", `The lease of ${name.replace("/", " ")} has run out`);
@@ -165,7 +178,6 @@ export class Turns {
       fence,
       note: noteFound(readNote(agreed.ledger, name), agreed.endedFenceMax(name)),
       waiting: new AbortController(),
-      ending: new AbortController(),
     }));
   }
 
@@ -176,9 +188,14 @@ export class Turns {
     return lease?.holder === holder && lease.by === member ? lease.fence : undefined;
   }
 
-  #end({ holder, waiting, ending }: Turn): void {
+  #keepIfLost(turn: Turn): void {
+    const { name, fence, note, baseline, finishing } = turn;
+    if (baseline === undefined || readNote(this.#host.agreed.ledger, name)?.fence === fence) return;
+    this.#lost.add(turn, note, baseline, finishing?.then(() => turn.changes ?? []));
+  }
+
+  #end({ holder, waiting }: Turn): void {
     this.#turns.delete(holder);
     waiting.abort();
-    ending.abort();
   }
 }

@@ -11,18 +11,34 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 import { namesTo } from "../advice/names_to.ts";
 import { handedStates } from "./handed_files.ts";
 import { type Host, replicasOf, storeOf } from "./host.ts";
+import { reportedFiles } from "./late_report.ts";
 import type { Note } from "./note.ts";
+import { reportPath } from "./note_files.ts";
 
 const CAUSE = "since a holder that lost the lock may have";
 
 /** Describes a file of the lock that a user must decide about, and how. Undefined if there is none. */
-export async function undoneChange(host: Host, { caughtUp, files }: Note): Promise<string | undefined> {
-  // Every holder so far has released the lock.
-  if (caughtUp === undefined || !files?.length) return undefined;
+export async function undoneChange(
+  host: Host,
+  lease: string,
+  { caughtUp, files }: Note,
+): Promise<string | undefined> {
+  const ledger = host.agreed.provisional;
+  // Without `caughtUp`, every holder so far has released the lock.
+  const mayHaveTraces = caughtUp !== undefined && !!files?.length;
+  if (!mayHaveTraces && !ledger.get("files", reportPath(lease))) return undefined;
   for (const replica of replicasOf(host)) {
     const store = await storeOf(host, replica);
-    const text = store && undoneIn(store, replica.volume, files);
-    if (text) return text;
+    if (store === undefined) continue;
+    // A node that has restarted, or is of release 0.7.0, makes no report.
+    const trace = mayHaveTraces && undoneIn(store, replica.volume, files);
+    if (trace) return trace;
+    const late = reportedFiles(ledger, lease, replica.share, store);
+    if (late) {
+      return `a decision about ${late.files} in the volume ${replica.volume}, since a holder on ${late.nodes} lost the lock ` +
+        "and may have undone later work. " +
+        `Check and repair the files, and then run lux9 rm /agreed/${reportPath(lease)}`;
+    }
   }
 }
 

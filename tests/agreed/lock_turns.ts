@@ -27,6 +27,8 @@ export async function take(node: LocalNode) {
     held,
     crash,
     begin: () => settled("begin"),
+    /** Tells the node that the command of a lost lock has ended. */
+    endLate: () => assert.rejects(settled("finish"), /has run out/),
     async waitsFor(): Promise<string> {
       const answer = await look();
       return answer.state === "done" ? "nothing" : answer.waitsFor;

@@ -8,6 +8,8 @@ import { until } from "../support/slowness.ts";
 import { LocalNode } from "./local_node.ts";
 import { take, underLock, WAIT_MS } from "./lock_turns.ts";
 
+const REPORT = ".locks/job.late";
+
 const read = (path: string) => fs.readFileSync(path, "utf8");
 const conflictsIn = (dir: string) => fs.readdirSync(dir).filter((name) => name.includes(".conflict-"));
 
@@ -153,5 +155,74 @@ Deno.test("jobs take turns", (t) =>
       assert.match(await refusalOn(a), /\/spool\/task in the volume office.*Remove it again/);
       await a.tree.remove(`/vol/office/${task}`);
       assert.equal(await refusalOn(a), "none");
+    });
+
+    async function expectReport(files: RegExp): Promise<void> {
+      await until("the report is final", () => a.final(REPORT).then(() => true, () => false), WAIT_MS);
+      for (const node of [a, b]) {
+        const refusal = await refusalOn(node);
+        assert.match(refusal, files);
+        assert.match(refusal, /lux9 rm \/agreed\/.locks\/job.late/);
+      }
+      assert.doesNotMatch(await a.final(REPORT), /count|orders/);
+      await a.tree.remove(`/agreed/${REPORT}`);
+      for (const node of [a, b]) assert.equal(await refusalOn(node), "none");
+    }
+
+    /** Starts a command that stands still until its lock is gone. */
+    async function stopPastLease(node: LocalNode, act = () => {}) {
+      const turn = await take(node);
+      assert.equal((await turn.begin()).state, "done");
+      act();
+      await turn.crash();
+      return turn;
+    }
+
+    for (const [where, node, dir] of [["the same", a, ofA], ["another", b, ofB]] as const) {
+      await t.step(`no command runs after a late write of a stopped job on ${where} node`, async () => {
+        const stopped = await stopPastLease(node);
+        for (const count of ["1", "2", "3"]) {
+          await underLock(a, () => fs.writeFileSync(`${ofA}/count`, count));
+        }
+        await until(
+          "the count shows",
+          () => fs.existsSync(`${dir}/count`) && read(`${dir}/count`) === "3",
+          WAIT_MS,
+        );
+        fs.writeFileSync(`${dir}/count`, "stale");
+        await stopped.endLate();
+        await expectReport(/about \/count in the volume office/);
+      });
+
+      await t.step(`a lost holder on ${where} node stops nobody if it has undone nothing`, async () => {
+        const count = (text: string) => underLock(a, () => fs.writeFileSync(`${ofA}/count`, text));
+        const early = await stopPastLease(node, () => fs.writeFileSync(`${dir}/count`, "early"));
+        await count("4");
+        fs.writeFileSync(`${dir}/unrelated`, where);
+        await early.endLate();
+        await count("5");
+
+        const alone = await stopPastLease(node);
+        fs.writeFileSync(`${dir}/count`, "late, but nobody has run");
+        await alone.endLate();
+        await count("6");
+        for (const one of [node, a]) assert.equal(await refusalOn(one), "none");
+      });
+    }
+
+    await t.step("no command runs after a cut-off holder has renamed a later holder's files", async () => {
+      await underLock(a, () => {
+        fs.mkdirSync(`${ofA}/orders`);
+        for (const name of ["orders/1", "ledger"]) fs.writeFileSync(`${ofA}/${name}`, `${name}\n`);
+      });
+      const reconnect = await loseLock(() => {
+        fs.renameSync(`${ofB}/orders`, `${ofB}/done`);
+        fs.renameSync(`${ofB}/ledger`, `${ofB}/ledger.1`);
+      });
+      await underLock(a, () => {
+        for (const name of ["orders/2", "ledger"]) fs.appendFileSync(`${ofA}/${name}`, "2\n");
+      });
+      await reconnect();
+      await expectReport(/about \/ledger, \/orders\/2 in the volume office/);
     });
   }));
