@@ -244,6 +244,8 @@
   message: compare String(value)
 
 - name: other lookups of long numbers work
-  with: { code: "[new Map([[json, 0]]).get(json), new Set([5]).has(json), new Set([1800000000000000001n]).has(json)].join()" }
+  with: {
+    code: "[new Map([[json, 0]]).get(json), new Set([5]).has(json), new Set([1800000000000000001n]).has(json)].join()",
+  }
   input: "1800000000000000001"
   output: 0,false,true
