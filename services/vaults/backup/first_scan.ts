@@ -17,7 +17,7 @@ export class FirstScans {
 
   constructor(readonly host: VaultsHost, readonly backup: ScannedBackup, readonly signal: AbortSignal) {}
 
-  /** Counts a scan as running until it has ended, well or not. */
+  /** Counts a scan as running until it has ended. Its error is ignored here, since `check` refuses a folder that was not scanned. */
   hold(scan: Promise<unknown>): Promise<void> {
     const ended: Promise<void> = scan.catch(() => {}).then(() => void this.#running.delete(ended));
     this.#running.add(ended);

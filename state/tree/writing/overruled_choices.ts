@@ -1,5 +1,5 @@
 /**
- * Keeps the file that a conflict was resolved in favour of, whatever a replica does that has not heard of that choice.
+ * Restores the version that one replica chose in a conflict, if another replica removed or replaced it before it knew of that choice.
  * The choice is a mark on the node, so the file's names and later moves play no part.
  *
  * 1. If the other replica removes the file, it gets its name back.
