@@ -70,8 +70,9 @@ export function jobCard(first: Job, { backLabel, refresh, onDismissed }: Owner):
         div(
           "row end",
           dismiss("Cancel"),
+          // Neither stands out, since "Yes" accepts a risk, such as a backup that lacks files.
           button("No", () => answer({ yes: false })),
-          button("Yes", () => answer({ yes: true }), "primary"),
+          button("Yes", () => answer({ yes: true })),
         ),
       ];
     }
