@@ -36,8 +36,11 @@ const UNIT_CPU_SEC_MAX = 15;
 
 /** -A as in the launcher: what uses FFI can do anything. Only the source has its types checked. */
 const TEST_ARGS = ["test", "-A", "--no-check", "--cached-only", "--no-prompt"];
-/** V8 optimises Automerge anew in each Worker, which a test soon ends. With this, it waits ten times as long. */
-const V8_ARGS = ["--v8-flags=--wasm-tiering-budget=130000000"];
+/**
+ * Both flags save processor time in isolates that a test soon ends. V8 waits ten times as long before it optimises Automerge,
+ * and does not collect a young heap again and again while it loads the modules.
+ */
+const V8_ARGS = ["--v8-flags=--wasm-tiering-budget=130000000,--min-semi-space-size=16"];
 const BUNDLED_ARGS = ["--preload=./tools/test/bundled_workers.ts"];
 
 /** The checks, then the tests in the order of their paths, and last those that boot a guest. */
