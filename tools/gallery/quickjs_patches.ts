@@ -109,6 +109,55 @@ static bool re_is_anchored(const uint8_t *pc)
   ], [
     "    switch(tag1) {\n    case JS_TAG_BOOL:\n        if (tag1 != tag2) {",
     "    CHECK_ROUNDED();\n",
+  ], [
+    // A long number and the rounded one have different hashes, so a Map or Set would never compare them.
+    // These three look for the other one whenever a key is not found.
+    "    bool is_weak; /* true if WeakSet/WeakMap */",
+    "    bool has_long_keys;\n",
+  ], [
+    "    mr->hash = h;\n    if (s->is_weak) {",
+    "    if (MAY_BE_LONG(key)) s->has_long_keys = true;\n",
+  ], [
+    "    return NULL;\n}\n\nstatic JSMapRecord *map_find_record(",
+    `    if (s->has_long_keys && JS_TAG_IS_FLOAT64(tag)) {
+        missed_rounded(ctx, key);
+    } else if (MAY_BE_LONG(key)) {
+        JSValue rounded = tag == JS_TAG_BIG_INT ? js_float64(js_bigint_to_float64(ctx, JS_VALUE_GET_PTR(key)))
+                                                : JS_VALUE_GET_OBJ(key)->u.object_data;
+        for (mr = s->hash_table[map_hash_key(ctx, rounded) & (s->hash_size - 1)]; mr; mr = mr->hash_next) {
+            if (JS_TAG_IS_FLOAT64(JS_VALUE_GET_TAG(mr->key))) check_rounded(ctx, key, mr->key);
+        }
+    }
+`,
+  ], [
+    "typedef struct JSMapState {",
+    `#define MAY_BE_LONG(value) (JS_VALUE_GET_TAG(value) == JS_TAG_BIG_INT || \\
+    (JS_IsObject(value) && JS_VALUE_GET_OBJ(value)->class_id == JS_CLASS_NUMBER))
+void missed_rounded(JSContext *, JSValueConst);
+void named_by_rounded(JSContext *, JSValueConst);
+JSValue answer_for_long(JSContext *, const char *, JSValueConst, JSValueConst);
+#define ANSWER_FOR_LONG(name, radix) if (MAY_BE_LONG(argv[0])) { \\
+    JSValue answer = answer_for_long(ctx, name, argv[0], radix); \\
+    if (!JS_IsUndefined(answer)) return answer; \\
+}
+`,
+  ], [
+    // The rounded number is another property than the long one.
+    "    if (tag == JS_TAG_INT &&\n        (uint32_t)JS_VALUE_GET_INT(val) <= JS_ATOM_MAX_INT) {",
+    "    if (JS_TAG_IS_FLOAT64(tag) && fabs(JS_VALUE_GET_FLOAT64(val)) >= 0x1p53) named_by_rounded(ctx, val);\n",
+  ], [
+    // These four would round a long number, or say that it is none. Packages take them before any input is parsed.
+    "    const char *str, *p;\n    int flags;\n    int32_t radix;",
+    '    ANSWER_FOR_LONG("parseInt", argv[1])\n',
+  ], [
+    "    const char *str, *p;\n    JSValue ret;\n\n    str = JS_ToCString(ctx, argv[0]);",
+    '    ANSWER_FOR_LONG("parseFloat", JS_UNDEFINED)\n',
+  ], [
+    "    if (!JS_IsNumber(argv[0]))\n        return JS_FALSE;\n    return js_global_isFinite(",
+    '    ANSWER_FOR_LONG("isFinite", JS_UNDEFINED)\n',
+  ], [
+    "    int ret;\n    ret = JS_NumberIsInteger(ctx, argv[0]);",
+    '    ANSWER_FOR_LONG("isInteger", JS_UNDEFINED)\n',
   ]],
 };
 

@@ -182,7 +182,7 @@
   with:
     code: |
       console.log(json, json[2]);
-      [JSON.stringify(structuredClone(json)), new Set(json).size, json[0] === 1800000000000000001n, json[0] > 5, `${json[2]}`, parseFloat(json[2])].join(" ")
+      [JSON.stringify(structuredClone(json)), new Set(json).size, json[0] === 1800000000000000001n, json[0] > 5, `${json[2]}`, Number(String(json[2]))].join(" ")
   input: "[1800000000000000001, 1800000000000000002, 0.12345678901234567891, 1.2345678901234567891e-1]"
   output: "[1800000000000000001,1800000000000000002,0.12345678901234567891,0.12345678901234567891] 0.12345678901234567891\n\
     [1800000000000000001,1800000000000000002,0.12345678901234567891,0.12345678901234567891] 3 true true 0.12345678901234567891 0.12345678901234568"
@@ -249,3 +249,60 @@
   }
   input: "1800000000000000001"
   output: 0,false,true
+
+- name: parseInt and parseFloat keep the digits of a long number
+  with:
+    code: |
+      console.log("%i %f", json[1], json[0]);
+      json.flatMap((one) => [parseInt(one), parseFloat(one)]).join(" ")
+  input: "[1800000000000000001, -12345678901234567.89, 2.12345678901234567891]"
+  output: "-12345678901234567 1800000000000000001\n1800000000000000001 1800000000000000001 \
+    -12345678901234567 -12345678901234567.89 2 2.12345678901234567891"
+
+- name: a long number is finite, and may be an integer
+  with: { code: "[json.map(Number.isFinite), json.map(Number.isInteger)].join(' ')" }
+  input: "[1800000000000000001, 12345678901234567.89]"
+  output: true,true true,false
+
+- name: a whole long number is one value in any spelling
+  with: { code: "[new Set(json).size, json[1] === json[0], json[1].toFixed(2)].join()" }
+  input: "[1800000000000000001, 1800000000000000001.00, 1.800000000000000001e18]"
+  output: 1,true,1800000000000000001.00
+
+- name: a long decimal is not written in another base
+  with: { code: "json.toString(16)" }
+  input: "12345678901234567.89"
+  fails: true
+  message: in base 16
+
+# In a small collection, the two numbers would share a bucket and be compared anyway.
+- name: a rounded literal is not looked up among long integers
+  with: { code: "Map.groupBy([...json, ...Array(99).keys()], (id) => id).get(1800000000000000001)" }
+  input: "[1800000000000000001]"
+  fails: true
+  message: write the number as 1800000000000000001n
+
+- name: nor among long decimals
+  with: { code: "new Set([...json, ...Array(99).keys()]).delete(0.12345678901234567891)" }
+  input: "[0.12345678901234567891]"
+  fails: true
+  message: compare String(value)
+
+- name: nor among the properties of an object
+  with: { code: "Object.groupBy(json, (id) => id)[1800000000000000001]" }
+  input: "[1800000000000000001]"
+  fails: true
+  message: write the number as 1800000000000000001n
+
+- name: sets of long and of rounded numbers are not united
+  with: { code: "new Set(json).union(new Set([...Array(99).keys(), ...JSON.parse(input)])).size" }
+  input: "[1800000000000000001]"
+  fails: true
+  message: write the number as 1800000000000000001n
+
+- name: long numbers share a collection with others, and can be rounded on purpose
+  with: {
+    code: "[new Set(json).size, new Set(json).has(2.5), new Set(json.map(Number)).size, parseInt('12px')].join()",
+  }
+  input: "[1800000000000000001, 1800000000000000002, 1e300, 0.5]"
+  output: 4,false,3,12

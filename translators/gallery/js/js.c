@@ -267,7 +267,7 @@ void record_missing_global(JSContext *context, JSAtom name, bool throws) {
   JS_DefinePropertyValue(context, missed, name, JS_NewBool(context, throws), JS_PROP_C_W_E);
 }
 
-static JSValue number_of = JS_UNDEFINED, refusal_of_comparison = JS_UNDEFINED;
+static JSValue number_of = JS_UNDEFINED, watcher = JS_UNDEFINED;
 
 HOST(parseJson) {
   size_t size;
@@ -295,20 +295,35 @@ JSValue long_number(JSContext *context, const char *text, size_t size) {
   return value;
 }
 
-HOST(watchComparisons) {
-  refusal_of_comparison = JS_DupValue(context, args[0]);
+HOST(watchLongNumbers) {
+  watcher = JS_DupValue(context, args[0]);
   return JS_UNDEFINED;
 }
 
-// A comparison cannot throw, so this ends the run.
-void compared_with_rounded(JSContext *context, JSValueConst value) {
-  if (JS_IsUndefined(refusal_of_comparison)) return;
-  JSValue refusal = JS_Call(context, refusal_of_comparison, JS_UNDEFINED, 1, &value);
+// Calls a method of the LongNumberWatcher in runtime/host.ts. Undefined until the first long number.
+JSValue answer_for_long(JSContext *context, const char *name, JSValueConst value, JSValueConst radix) {
+  if (JS_IsUndefined(watcher)) return JS_UNDEFINED;
+  JSValueConst args[] = {value, radix};
+  JSValue method = JS_GetPropertyStr(context, watcher, name);
+  JSValue answer = JS_Call(context, method, watcher, 2, args);
+  JS_FreeValue(context, method);
+  return answer;
+}
+
+// A comparison or a lookup cannot throw, so a refusal ends the run.
+static void check_use(JSContext *context, const char *name, JSValueConst value) {
+  JSValue refusal = answer_for_long(context, name, value, JS_UNDEFINED);
   if (JS_IsUndefined(refusal)) return;
-  const char *text = JS_ToCString(context, refusal);
+  const char *text = JS_ToCString(context, JS_IsException(refusal) ? JS_GetException(context) : refusal);
   if (text) write(2, text, strlen(text));
   _Exit(1);
 }
+
+void compared_with_rounded(JSContext *context, JSValueConst value) { check_use(context, "compared", value); }
+
+void missed_rounded(JSContext *context, JSValueConst key) { check_use(context, "missed", key); }
+
+void named_by_rounded(JSContext *context, JSValueConst key) { check_use(context, "named", key); }
 
 // A finite number with the digits that V8 gives it. V8 computes them in doubles, so each rounding here must stay as it is.
 // Adapted from V8's DoubleToRadixCString, whose licence is in NOTICE.
@@ -349,7 +364,7 @@ static const JSCFunctionListEntry FUNCTIONS[] = {
     ROW(read, 3),     ROW(write, 2),       ROW(open, 1),    ROW(close, 1),  ROW(size, 1),   ROW(list, 1),
     ROW(args, 0),     ROW(environment, 0), ROW(decode, 1),  ROW(encode, 1), ROW(random, 1), ROW(check, 2),
     ROW(evaluate, 2), ROW(load, 2),        ROW(runJobs, 0), ROW(exit, 1),   ROW(listen, 3), ROW(library, 1),
-    ROW(skip, 1),     ROW(lastMatch, 0), ROW(decodeLegacy, 2), ROW(parseJson, 2), ROW(watchComparisons, 1),
+    ROW(skip, 1),     ROW(lastMatch, 0), ROW(decodeLegacy, 2), ROW(parseJson, 2), ROW(watchLongNumbers, 1),
 };
 
 // Returns, if all went well. Else it says why: the runtime is broken, or there is no memory to report an error with.

@@ -1,10 +1,11 @@
 import { host, STDERR } from "./host.ts";
+import { isLong } from "./numbers.ts";
 import { withCollections } from "./output.ts";
 
 const FORMATS: Readonly<Record<string, (value: unknown) => unknown>> = {
   d: (value) => typeof value === "bigint" ? `${value}n` : Number(value),
-  i: (value) => typeof value === "bigint" ? `${value}n` : parseInt(String(value)),
-  f: (value) => parseFloat(String(value)),
+  i: (value) => typeof value === "bigint" ? `${value}n` : parseInt(parsable(value)),
+  f: (value) => parseFloat(parsable(value)),
   j: (value) => JSON.stringify(value),
   c: () => "",
 };
@@ -43,4 +44,9 @@ export function shown(value: unknown): string {
     // It has a cycle.
     return Object.prototype.toString.call(value);
   }
+}
+
+/** A long number stays one, so that it keeps its digits. */
+function parsable(value: unknown): string {
+  return isLong(value) ? value as unknown as string : String(value);
 }

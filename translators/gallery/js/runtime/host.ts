@@ -22,8 +22,7 @@ interface Host {
   random(into: Uint8Array): void;
   /** Like `JSON.parse`, but `numberOf` makes the value of each number that is long enough to be rounded. */
   parseJson(text: string, numberOf: (text: string) => unknown): unknown;
-  /** From now on, `refusal` is asked when a bigint or a `Number` is compared with the number that it rounds to. A text fails the run. */
-  watchComparisons(refusal: (value: unknown) => string | undefined): void;
+  watchLongNumbers(watcher: LongNumberWatcher): void;
   /** Throws the syntax error of a script. */
   check(code: string, name: string): void;
   /** Runs a script, which may use `await`, and gives the value of its last statement. */
@@ -45,6 +44,21 @@ interface Host {
     onRejection: (promise: object, reason: unknown, isHandled: boolean) => void,
     onLoad: (text: string) => void,
   ): void;
+}
+
+/** QuickJS asks it about a bigint, a `Number` or a float, and does as usual if the answer is undefined. A text fails the run. */
+export interface LongNumberWatcher {
+  /** The value is compared with the number that it rounds to. */
+  compared(value: unknown): string | undefined;
+  /** The key is not in a `Map` or `Set` that may have long numbers. */
+  missed(key: number): string | undefined;
+  /** A number of 2^53 or more names a property. */
+  named(key: number): string | undefined;
+  /** These give the results of the global functions, and of those of `Number`. */
+  parseInt(value: unknown, radix: unknown): number | bigint | object | undefined;
+  parseFloat(value: unknown): bigint | object | undefined;
+  isFinite(value: unknown): boolean | undefined;
+  isInteger(value: unknown): boolean | undefined;
 }
 
 export const host: Host = Reflect.get(globalThis, "lux9Host");

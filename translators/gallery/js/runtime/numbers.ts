@@ -1,5 +1,7 @@
 /** The numbers that Lux9 parses for a script. Each keeps its digits, or its use fails, since a rounded one gives wrong results in silence. */
-import { host } from "./host.ts";
+import { host, type LongNumberWatcher } from "./host.ts";
+
+type Long = bigint | LongDecimal;
 
 const { rawJSON } = JSON as unknown as { rawJSON(text: string): object };
 const INTEGER = /^-?\d+$/;
@@ -12,21 +14,33 @@ const WHOLE_DIGITS_MAX = 1000;
 /** By their values, so that `===`, `Set` and `Map` treat equal ones as equal. */
 const decimals = new Map<string, LongDecimal>();
 let hasLongNumbers = false;
-let watchesLookups = false;
+/** The parsed long numbers by the number that they round to. Few scripts ask, so they wait in `unindexed` until then. */
+const byRounded = new Map<number, Long>();
+const unindexed: Long[] = [];
 
 export function parseJson(text: string): unknown {
   return host.parseJson(text, numberOf);
 }
 
 /** The value of a number in JSON's spelling. */
-export function numberOf(text: string): number | bigint | LongDecimal {
+export function numberOf(text: string): number | Long {
   const number = Number(text);
   const isInteger = INTEGER.test(text);
   if (isInteger ? Number.isSafeInteger(number) : isSpellingOf(number, text)) return number;
   if (!hasLongNumbers) expectLongNumbers();
-  if (isInteger) return BigInt(text);
+  const long = isInteger ? BigInt(text) : decimalOf(text);
+  unindexed.push(long);
+  return long;
+}
+
+function decimalOf(text: string): Long {
   const { digits, exponent } = partsOf(text);
-  const key = `${text.startsWith("-") ? "-" : ""}${digits}e${exponent}`;
+  const sign = text.startsWith("-") ? "-" : "";
+  // 1800000000000000001.0 must equal 1800000000000000001. But 1e400 is not written out.
+  if (exponent >= digits.length && exponent <= text.length) {
+    return BigInt(sign + digits.padEnd(exponent, "0"));
+  }
+  const key = `${sign}${digits}e${exponent}`;
   if (!decimals.has(key)) decimals.set(key, new LongDecimal(text));
   return decimals.get(key)!;
 }
@@ -43,11 +57,14 @@ export class LongDecimal extends Number {
 
   override valueOf(): never {
     throw new RangeError(
-      `${this.#text} has more digits than a number holds: use parseFloat(value) to round it, or String(value) for its digits`,
+      `${this.#text} has more digits than a number holds: use Number(String(value)) to round it, or String(value) for its digits`,
     );
   }
 
-  override toString(): string {
+  override toString(radix = 10): string {
+    if (radix !== 10) {
+      throw new RangeError(`${this.#text} has too many digits to be written in base ${radix}`);
+    }
     return this.#text;
   }
 
@@ -146,37 +163,64 @@ function expectLongNumbers(): void {
       configurable: true,
     });
   }
-  // In `row.id === 1800000000000000001` the literal is rounded, so no row would match.
-  host.watchComparisons((value) => isLong(value) ? `${refusalOfComparison(value)}\n` : undefined);
-  watchLookups();
+  // An amount needs these whether or not it is whole.
+  for (const name of ["toFixed", "toPrecision", "toExponential"] as const) {
+    Reflect.defineProperty(BigInt.prototype, name, {
+      value(this: bigint, count?: number): string {
+        return new LongDecimal(`${this}`)[name](count);
+      },
+      writable: true,
+      configurable: true,
+    });
+  }
+  host.watchLongNumbers(WATCHER);
 }
 
-/** Makes a lookup fail that misses a long number because the collection has the rounded one. */
-export function watchLookups(): void {
-  if (watchesLookups) return;
-  watchesLookups = true;
-  watchLookup(Set.prototype, "has");
-  watchLookup(Map.prototype, "has");
-  watchLookup(Map.prototype, "get");
+/** In `row.id === 1800000000000000001` and `rows.get(1800000000000000001)` the literal is rounded, so no row would match. */
+const WATCHER: LongNumberWatcher = {
+  compared: (value) => isLong(value) ? refusalOfComparison(value) : undefined,
+  missed(key) {
+    const long = roundingTo(key);
+    return long === undefined ? undefined : refusalOfComparison(long);
+  },
+  named(key) {
+    const long = roundingTo(key);
+    return long === undefined || `${long}` === `${key}` ? undefined : refusalOfComparison(long);
+  },
+  parseInt(value, radix) {
+    if (!isLong(value)) return undefined;
+    if (![0, 10].includes(Number(radix ?? 0))) {
+      throw new RangeError(`${value} has too many digits for parseInt in base ${radix}`);
+    }
+    return typeof value === "bigint" ? value : wholePartOf(value);
+  },
+  parseFloat: (value) => isLong(value) ? value : undefined,
+  isFinite: (value) => isLong(value) ? true : undefined,
+  isInteger(value) {
+    if (!isLong(value)) return undefined;
+    const { digits, exponent } = partsOf(`${value}`);
+    return exponent >= digits.length;
+  },
+};
+
+/** A long number of the input that rounds to this one. */
+function roundingTo(number: number): Long | undefined {
+  for (const long of unindexed.splice(0)) byRounded.set(Number(`${long}`), long);
+  return byRounded.get(number);
 }
 
-function watchLookup(prototype: Set<unknown> | Map<unknown, unknown>, name: "has" | "get"): void {
-  const lookUp = Reflect.get(prototype, name);
-  const { has } = prototype;
-  // Unlike an assignment, this does not fail if the script has frozen the prototype.
-  Reflect.set(prototype, name, function (this: object, key: unknown): unknown {
-    const found = lookUp.call(this, key);
-    if (found || !hasLongNumbers || !isLong(key) || has.call(this, key)) return found;
-    if (has.call(this, parseFloat(`${key}`))) throw new RangeError(refusalOfComparison(key));
-    return found;
-  });
+function wholePartOf(value: LongDecimal): number | Long {
+  const { digits, exponent } = partsOf(`${value}`);
+  if (exponent >= digits.length) return value;
+  const sign = `${value}`.startsWith("-") ? "-" : "";
+  return numberOf(sign + (exponent > 0 ? digits.slice(0, exponent) : "0"));
 }
 
-function isLong(value: unknown): value is bigint | LongDecimal {
+export function isLong(value: unknown): value is Long {
   return typeof value === "bigint" ? !Number.isSafeInteger(Number(value)) : value instanceof LongDecimal;
 }
 
-function refusalOfComparison(value: bigint | LongDecimal): string {
+function refusalOfComparison(value: Long): string {
   const exact = typeof value === "bigint" ? `write the number as ${value}n` : "compare String(value)";
-  return `${value} is compared with a number that is too short for its digits: ${exact}`;
+  return `${value} is compared with a number that is too short for its digits: ${exact}\n`;
 }

@@ -2,10 +2,7 @@ import { CODE } from "./error_text.ts";
 import { lineOf } from "./console.ts";
 import { host } from "./host.ts";
 import type { Input } from "./input.ts";
-import { watchLookups } from "./numbers.ts";
 import { print, printResult } from "./output.ts";
-
-const LONG_LITERAL = /[\d._]{16}/;
 
 /** Runs the code of `js:CODE`, and prints the value of its last statement. */
 export async function runOneLiner(code: string, input: Input): Promise<void> {
@@ -17,8 +14,6 @@ export async function runOneLiner(code: string, input: Input): Promise<void> {
     const get = () => Reflect.get(set(make()), name);
     Object.defineProperty(globalThis, name, { get, set, configurable: true });
   }
-  // In `ids.has(json.id)`, the method is taken before the input is parsed.
-  if (LONG_LITERAL.test(code)) watchLookups();
   console.log = (...values: unknown[]) => print(lineOf(values));
   await printResult((await host.evaluate(isObject(code) ? `(${code}\n)` : code, CODE)).value);
 }
