@@ -197,8 +197,16 @@ extern "C" fn full_name(_: *mut sqlite3_vfs, name: *const c_char, len: c_int, re
     SQLITE_OK
 }
 
+#[link(wasm_import_module = "wasi_snapshot_preview1")]
+unsafe extern "C" {
+    fn random_get(buffer: *mut c_char, len: c_int) -> c_int;
+}
+
+/// The seed of `random()` and `randomblob()`.
 extern "C" fn randomness(_: *mut sqlite3_vfs, len: c_int, result: *mut c_char) -> c_int {
-    unsafe { result.write_bytes(0, len as usize) };
+    let errno = unsafe { random_get(result, len) };
+    // SQLite ignores a failure, and would go on with a known seed.
+    assert_eq!(errno, 0, "random_get failed");
     len
 }
 
