@@ -2,7 +2,9 @@
 import { deepEqual, equal, match, notEqual } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { slow } from "../../tests/support/form.ts";
+import { readEnvironment } from "../listing/mod.ts";
 import { galleryFolder } from "./gallery.ts";
 import { runOnV8 } from "./testing/v8_wasi_fixture.ts";
 
@@ -207,5 +209,42 @@ slow.test("sql's random values follow from the sandbox's random bytes", () => {
   for (const query of ["select random()", "select hex(randomblob(8))"]) {
     equal(answer(query, "a\n1\n", 1), answer(query, "a\n1\n", 1));
     notEqual(answer(query, "a\n1\n", 1), answer(query, "a\n1\n", 2));
+  }
+});
+
+slow.test("so do those of a view that sqlite shows", async () => {
+  const path = await Deno.makeTempFile();
+  try {
+    const database = new DatabaseSync(path);
+    database.exec("create view v as select random(), randomblob(8)");
+    database.close();
+    const input = await Deno.readFile(path);
+    const sqlite = await Deno.readFile(join(galleryFolder("sqlite"), "module.wasm"));
+    const env = readEnvironment({ path: "v.csv", key: "v" });
+    const view = (randomByte: number) =>
+      `${Buffer.from(runOnV8(sqlite, [], input, { env, randomByte }).stdout)}`;
+    equal(view(1), view(1));
+    notEqual(view(1), view(2));
+  } finally {
+    await Deno.remove(path);
+  }
+});
+
+slow.test("sql compares nested strings and renamed columns by meaning", () => {
+  const sources = [
+    "select n, at ->> 'v' as w from input",
+    "select n, json_extract(at, '$.list[0]') as w from input",
+    "select n, one.value as w from input, json_each(at, '$.list') one",
+  ];
+  for (const name of ["euros", "times of day", "dates with dots", "ISO zones", "durations", "long ids"]) {
+    const { cells, constants } = KINDS[name];
+    const json = JSON.stringify(cells.map((v, i) => ({ n: i + 1, v, at: { v, list: [v] } })));
+    const tables = [...sources.map((source) => `t as (${source})`), "t(n, w) as (select n, v from input)"];
+    const queries = tables.flatMap((table) => [
+      [`with ${table} select n from t order by w desc, n`, "4 2 3 1"] as const,
+      [`with ${table} select n from t where w > ${constants[0]}`, "4"] as const,
+      [`with ${table} select n from t where w = (select min(w) from t)`, "1"] as const,
+    ]);
+    deepEqual(mistakes(queries, json), [], name);
   }
 });

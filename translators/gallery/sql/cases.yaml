@@ -650,3 +650,28 @@
   input: "v\n9:30\n36:00\n"
   fails: true
   message: cannot be read as a date
+- name: nested dates and amounts are ranked by meaning
+  with:
+    query: select max(at ->> 'day') d, max(at ->> 'iso') i, max(json_extract(at, '$.price')) p from input
+  input: |
+    {"at": {"day": "15.01.2025", "iso": "2025-01-15", "price": "$900"}}
+    {"at": {"day": "02.03.2025", "iso": "2025-03-02", "price": "$1,200"}}
+    {"at": {"day": "31.12.2024", "iso": "2024-12-31", "price": "$85"}}
+  output: "d,i,p\n02.03.2025,2025-03-02,1200\n"
+- name: so are the values of json_each, which keep their spelling
+  with: { query: "select value from input, json_each(prices) order by value" }
+  input: '{"prices": ["$900", "$1200", "$85"]}'
+  output: "value\n$85\n$900\n$1200\n"
+- name: nested dates with several readings are not ranked
+  with: { query: "select 1 from input order by at ->> 'day'" }
+  input: '[{"at": {"day": "01/02/2025"}}, {"at": {"day": "03/01/2025"}}]'
+  fails: true
+  message: can be read in several ways
+- name: a date keeps its order under a name from a list
+  with: { query: "with t(d) as (select * from input) select max(d) d from t" }
+  input: "day\n15.01.2025\n31.12.2024\n"
+  output: "d\n15.01.2025\n"
+- name: the fields of a record are listed whatever their types
+  with: { query: "select value from input, json_each(at) order by value" }
+  input: '{"at": {"age": 3, "size": 5, "price": "900円"}}'
+  output: "value\n3\n5\n\"900円\"\n"

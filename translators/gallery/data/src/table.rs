@@ -152,3 +152,16 @@ impl Table {
         Ok(())
     }
 }
+
+impl Table {
+    /// One column of JSON values, with the type that they give it.
+    pub fn of_values(name: &str, values: &[Value], options: &Options) -> std::io::Result<Self> {
+        let mut table = Self { names: vec![name.into()], ..Self::default() };
+        for value in values {
+            table.push_json(value);
+            table.end_row();
+        }
+        table.find_types(0, options, &Notes::new(String::new()))?;
+        Ok(table)
+    }
+}

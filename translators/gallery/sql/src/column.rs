@@ -148,7 +148,9 @@ impl<'a> Column<'a> {
         uses: &[Use],
         query: &Query,
     ) -> Result<Self, Failure> {
-        if self.storage != Storage::Text || uses.iter().all(|one| *one == Use::Shown) {
+        // An outer query may sort it by its number, or by a name that was not traced.
+        let is_final = query.is_flat() || !query.needs_order() || uses.is_empty();
+        if self.storage != Storage::Text || is_final && uses.iter().all(|one| *one == Use::Shown) {
             return Ok(self);
         }
         let spelling = self.parts.iter().filter_map(|(table, at)| dates.learn(table, *at)).max();
@@ -679,7 +681,7 @@ fn digits_of(literal: &str) -> Option<(usize, &str, &str)> {
 }
 
 /// None beyond 64 bits: such a number stays text, and keeps its digits.
-fn number(literal: &str) -> Option<ValueRef<'static>> {
+pub fn number(literal: &str) -> Option<ValueRef<'static>> {
     match literal {
         "true" | "false" => Some(ValueRef::Integer((literal == "true").into())),
         _ if literal.bytes().any(|byte| matches!(byte, b'.' | b'e' | b'E')) => {

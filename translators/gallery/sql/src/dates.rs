@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::collections::{BTreeSet, HashMap};
 
-use data::Table;
 use data::types::{Type, is_missing};
+use data::{Form, Table};
 use filter::Failure;
 
 use crate::instant::Instant;
@@ -41,7 +41,9 @@ impl Dates {
     /// Reads one file's column, in which 13/02/2025 shows that 01/02/2025 is in February. None unless the column consists
     /// mostly of dates, or wholly of times and durations.
     pub fn learn(&mut self, table: &Table, column: usize) -> Option<Spelling> {
-        if table.types[column] != Type::Text {
+        if table.types[column] != Type::Text
+            || table.column(column).all(|cell| matches!(cell.form, Form::JsonNested | Form::Null))
+        {
             return None;
         }
         let cells = || table.column(column).map(|cell| cell.text).filter(|text| !is_missing(text));

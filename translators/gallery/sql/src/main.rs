@@ -6,7 +6,7 @@ mod date_functions;
 mod dates;
 mod inputs;
 mod instant;
-mod randomness;
+mod nested;
 mod reads;
 mod result;
 mod rewrite;
@@ -17,8 +17,10 @@ mod usage;
 mod written_date;
 mod zone_names;
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
+use data::csv::Options;
 use data::parameter_names;
 use database::quoted;
 use database::rusqlite::config::DbConfig;
@@ -34,7 +36,6 @@ use usage::Query;
 
 fn main() -> ExitCode {
     temporary_files::register();
-    randomness::register();
     filter::run(
         &parameter_names(&["query", "to", "guard", "dates", "filename"]),
         |parameters, input, output| {
@@ -60,15 +61,19 @@ fn main() -> ExitCode {
             let inputs = inputs::read(parameters, input, &words)?;
             let schema: Vec<_> =
                 inputs.iter().map(|files| (&*files.table, tables::column_names(files))).collect();
+            let words = words.with_schema(&schema);
             let reads = Reads::of(query, &schema);
             let mut columns = Vec::new();
             for files in &inputs {
                 columns.extend(tables::load(&connection, files, &words, &reads, &mut dates)?);
             }
+            let gathered = nested::gather(&words, &columns, &Options::parse(parameters)?)?;
+            let mut edits = BTreeMap::new();
+            columns.extend(nested::load(&connection, &gathered, &words, &mut dates, &mut edits)?);
             date_checks::check(&words, &columns, &dates)?;
             date_functions::register(&connection, &dates, &words).map_err(Failure::input)?;
             let explain = |error| explain(error, &columns);
-            let rewritten = rewrite::rewrite(&words, &columns);
+            let rewritten = rewrite::rewrite(&words, &columns, edits);
             let mut originals = Batch::new(&connection, query);
             let mut statements = Batch::new(&connection, &rewritten);
             while let Some(original) = originals.next().map_err(explain)? {
@@ -97,7 +102,12 @@ fn explain(error: Error, columns: &[Column]) -> Failure {
     let hint = if message == "no such column: filename" {
         "; the parameter filename=true adds it".into()
     } else if message.starts_with("no such column") && !columns.is_empty() {
-        let names: Vec<String> = columns.iter().take(50).map(|column| quoted(&column.name)).collect();
+        let names: Vec<String> = columns
+            .iter()
+            .filter(|column| !column.table.is_empty())
+            .take(50)
+            .map(|column| quoted(&column.name))
+            .collect();
         format!("; the input has {}", names.join(", "))
     } else if message.starts_with("no such table") {
         "; the table is called input, and the files of a recipe are also input1, input2 and so on".into()

@@ -8,7 +8,8 @@ use crate::column::Column;
 use crate::usage::Query;
 
 /// The query that is run. The names of the result's columns still come from the user's.
-pub fn rewrite(query: &Query, columns: &[Column]) -> String {
+/// `extractions` has the SQL for nested values, which names their order already.
+pub fn rewrite(query: &Query, columns: &[Column], extractions: BTreeMap<usize, String>) -> String {
     let mut edits = BTreeMap::new();
     for (index, column) in columns.iter().enumerate().filter(|(_, column)| column.is_read()) {
         if let Some(collation) = column.collation() {
@@ -36,5 +37,6 @@ pub fn rewrite(query: &Query, columns: &[Column]) -> String {
             }
         }
     }
+    edits.extend(extractions);
     query.edited(&edits)
 }

@@ -13,7 +13,7 @@ use crate::column::{Column, DATES, DIGITS, Storage, compare_spelled};
 use crate::dates::Dates;
 use crate::inputs::Files;
 use crate::reads::Reads;
-use crate::usage::Query;
+use crate::usage::{Query, Use};
 use crate::zone_names;
 
 /// SQLite's.
@@ -50,13 +50,7 @@ pub fn load<'a>(
         if uses.is_empty() && !reads.has(table, &name) {
             return Ok(Column::unread(table, name));
         }
-        Column::new(table, name, place, parts, &uses, query)?
-            .check_amount_order(place, query)?
-            .check_empty_text(query)?
-            .check_number_bounds(query)?
-            .with_dates(dates, place, &uses, query)?
-            .check_date_bounds(dates, query)
-            .and_then(|column| zone_names::check_order(column, place, query))
+        checked_column(table, name, place, parts, &uses, query, dates)
     });
     let columns: Vec<Column> = columns.collect::<Result<_, _>>()?;
     create(connection, table, &columns, dates).map_err(Failure::input)?;
@@ -71,6 +65,31 @@ pub fn load<'a>(
         insert(connection, table, number, file, name, &own).map_err(Failure::input)?;
     }
     Ok(columns)
+}
+
+/// Chooses how a column is stored. Fails if the query would get a wrong answer from it.
+pub fn checked_column<'a>(
+    table: &'a str,
+    name: String,
+    place: usize,
+    parts: Vec<(&'a Table, usize)>,
+    uses: &[Use],
+    query: &Query,
+    dates: &mut Dates,
+) -> Result<Column<'a>, Failure> {
+    Column::new(table, name, place, parts, uses, query)?
+        .check_amount_order(place, query)?
+        .check_empty_text(query)?
+        .check_number_bounds(query)?
+        .with_dates(dates, place, uses, query)?
+        .check_date_bounds(dates, query)
+        .and_then(|column| zone_names::check_order(column, place, query))
+}
+
+/// Makes the collation of dates, or replaces it with one that knows more of them.
+pub fn order_dates(connection: &Connection, dates: &Dates) -> rusqlite::Result<()> {
+    let dates = dates.clone();
+    connection.create_collation(DATES, move |a, b| dates.compare(a, b))
 }
 
 /// The names that `load` gives the columns of the files.
@@ -96,9 +115,7 @@ fn places_of(file: &Table, all: &mut Columns) -> Vec<usize> {
 
 /// A declared type makes SQLite convert the other side of a comparison.
 fn create(connection: &Connection, table: &str, columns: &[Column], dates: &Dates) -> rusqlite::Result<()> {
-    // Each table replaces it, so that it knows the dates of all.
-    let dates = dates.clone();
-    connection.create_collation(DATES, move |a, b| dates.compare(a, b))?;
+    order_dates(connection, dates)?;
     connection.create_collation(DIGITS, |a, b| compare_spelled(Type::Number('.', ""), false, a, b))?;
     let mut declarations = Vec::new();
     for (at, column) in columns.iter().enumerate() {

@@ -3,11 +3,14 @@
 mod bounds;
 mod copies;
 mod date_uses;
+mod extractions;
 mod operands;
+mod renames;
 
 use std::ops::Range;
 
 pub use bounds::Bound;
+pub use extractions::{Extraction, Step};
 pub use operands::Constant;
 
 const TEXT_FUNCTIONS: [&str; 12] = [
@@ -56,15 +59,21 @@ pub enum Use {
 pub struct Query {
     /// In lower case, but for strings. A string keeps its first quote, and a quoted name has `"` before it.
     tokens: Vec<String>,
-    /// Where each token is in `sql`.
+    /// Where each token is in `sql`, with the name of its table.
     spans: Vec<Range<usize>>,
     sql: String,
+    /// The input's tables and their columns, in lower case.
+    schema: Vec<(String, Vec<String>)>,
+    /// The positions of the names in lists of new columns.
+    listed: Vec<usize>,
+    pub extractions: Vec<Extraction>,
 }
 
 impl Query {
     pub fn new(whole: &str) -> Self {
         let mut sql = whole;
-        let mut spans = Vec::new();
+        let mut spans: Vec<Range<usize>> = Vec::new();
+        let mut table_start = None;
         let is_in_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '_' || !letter.is_ascii();
         let mut tokens: Vec<String> = Vec::new();
         while let Some(first) = sql.chars().next() {
@@ -92,15 +101,39 @@ impl Query {
             match first {
                 _ if first.is_ascii_whitespace() || token.starts_with("--") || token.starts_with("/*") => {}
                 // The name of a table before its column says nothing here.
-                '.' if !sql.starts_with(|next: char| next.is_ascii_digit()) => drop(tokens.pop()),
+                '.' if !sql.starts_with(|next: char| next.is_ascii_digit()) => {
+                    tokens.pop();
+                    table_start = spans.pop().map(|span| span.start);
+                }
                 '\'' => tokens.push(format!("'{}", inside())),
                 '"' | '`' | '[' => tokens.push(format!("\"{}", inside().to_ascii_lowercase())),
                 _ => tokens.push(token.to_ascii_lowercase()),
             }
             let end = whole.len() - sql.len();
-            spans.resize(tokens.len(), end - length..end);
+            if spans.len() < tokens.len() {
+                spans.push(table_start.take().unwrap_or(end - length)..end);
+            }
         }
-        Self { tokens, spans, sql: whole.into() }
+        Self {
+            tokens,
+            spans,
+            sql: whole.into(),
+            schema: Vec::new(),
+            listed: Vec::new(),
+            extractions: Vec::new(),
+        }
+    }
+
+    /// `tables` has the name of each table, and those of its columns.
+    pub fn with_schema(mut self, tables: &[(&str, Vec<String>)]) -> Self {
+        for (table, columns) in tables {
+            let columns = columns.iter().map(|name| name.to_ascii_lowercase());
+            self.schema.push((table.to_ascii_lowercase(), columns.collect()));
+        }
+        let columns: Vec<String> = self.schema.iter().flat_map(|(_, columns)| columns.clone()).collect();
+        self.join_extractions(&columns);
+        self.listed = self.listed_names();
+        self
     }
 
     pub fn has(&self, word: &str) -> bool {
@@ -152,6 +185,7 @@ impl Query {
             {
                 names.push(self.at(alias).trim_start_matches('"').into());
             }
+            names.extend(self.name_by_position(at, &names));
         }
         names
     }
@@ -288,6 +322,7 @@ impl Query {
         self.at(at.wrapping_add(1)) != "("
             && !token.is_empty()
             && names.iter().any(|name| name == token.strip_prefix('"').unwrap_or(token))
+            && !self.listed.contains(&at)
     }
 }
 

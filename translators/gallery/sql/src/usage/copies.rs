@@ -6,10 +6,12 @@ impl Query {
     /// The tokens after which the collation must be named: where the column is selected, compared, sorted or grouped.
     /// `place` is the column's number in `select *`, from 1.
     pub fn uses_of_copy(&self, column: &str, place: usize) -> Vec<usize> {
-        if !self.copies() {
+        let names = self.names_in_copy(column);
+        // A compound has the order of its first part.
+        let is_united = || (0..self.tokens.len()).any(|at| self.name_by_position(at, &names).is_some());
+        if !self.copies() && !(self.has("union") && is_united()) {
             return Vec::new();
         }
-        let names = self.names_in_copy(column);
         let is_use = |at: usize| {
             let is_assigned = self.has("set") && self.before(at) == "," && self.at(at + 1) == "=";
             let is_counted = self.before(at) == "distinct" && self.is_argument(at);
@@ -30,7 +32,7 @@ impl Query {
     }
 
     /// With the aliases of expressions that hand its values on, as in `max(day) as last`.
-    fn names_in_copy(&self, column: &str) -> Vec<String> {
+    pub(super) fn names_in_copy(&self, column: &str) -> Vec<String> {
         let mut names = self.names_of(column);
         for at in 0..self.tokens.len() {
             if self.is_named(at, &names) && self.is_chosen(at) {

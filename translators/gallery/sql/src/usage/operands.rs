@@ -72,7 +72,7 @@ impl Query {
 
     /// The tokens after which the column's collation must be named, since SQLite forgets it behind a function or subquery.
     pub fn order_losses(&self, column: &str) -> Vec<usize> {
-        let names = self.names_of(column);
+        let names = self.names_in_copy(column);
         let mut losses = Vec::new();
         for at in (0..self.tokens.len()).filter(|at| self.is_named(*at, &names)) {
             if self.is_chosen(at) && !self.is_read_as_date(at) {
@@ -82,7 +82,10 @@ impl Query {
             if clause == "select" && self.before(select) == "(" {
                 let end = self.closing(select - 1);
                 let before = self.before(select - 1);
-                losses.extend((is_comparison(before) || is_comparison(self.at(end + 1))).then_some(end));
+                let is_item =
+                    self.starts_item(select - 1) && ["select", "by"].contains(&self.context(select - 1).1);
+                let is_compared = is_comparison(before) || is_comparison(self.at(end + 1));
+                losses.extend((is_item || is_compared).then_some(end));
             }
         }
         losses.retain(|at| *at < self.tokens.len());
@@ -150,7 +153,7 @@ impl Query {
     }
 
     /// The position of the bracket that closes this one, or the end of the query.
-    fn closing(&self, open: usize) -> usize {
+    pub(super) fn closing(&self, open: usize) -> usize {
         let mut depth = 0;
         let closes = |at: &usize| {
             depth += i32::from(self.at(*at) == "(") - i32::from(self.at(*at) == ")");
