@@ -37,18 +37,21 @@ export interface Side extends AsyncDisposable {
   known(volume: string): Promise<SyncState | undefined>;
 }
 
-/** The side that the options of a command name: a node by its address, or a home, whether a node runs on it or not. `signal` ends the wait for a node. */
-export function ownSide(options: ConnectOptions, signal: AbortSignal): Promise<Side> {
+/**
+ * The side that the options of a command name: a node by its address, or a home, whether a node runs on it or not. `signal` ends
+ * the wait for a node. With `needsNode`, a home is reached only through its node, and is never locked.
+ */
+export function ownSide(options: ConnectOptions, signal: AbortSignal, needsNode = false): Promise<Side> {
   return options.addr !== undefined
     ? nodeSide(options, options.addr, signal)
-    : homeSide(homeOf(options.home), signal);
+    : homeSide(homeOf(options.home), signal, needsNode);
 }
 
 /** The side that an argument names: the folder of a home, a unix socket or an address. */
-export function otherSide(text: string, signal: AbortSignal): Promise<Side> {
+export function otherSide(text: string, signal: AbortSignal, needsNode = false): Promise<Side> {
   const found = existsSync(text) ? statSync(text) : undefined;
   if (found?.isDirectory()) {
-    return homeSide(homeOf(text), signal, "an exchange writes to both data directories");
+    return homeSide(homeOf(text), signal, needsNode, "an exchange writes to both data directories");
   }
   if (found?.isSocket()) return nodeSide({ addr: `unix!${text}` }, text, signal);
   if (/[!:]/.test(text)) return nodeSide({ addr: text }, text, signal);
@@ -105,9 +108,15 @@ async function forOwner<T>(name: string, path: string, asked: Promise<T>): Promi
 }
 
 /** `advice` is shown if the home is not writable. */
-async function homeSide(home: string, signal: AbortSignal, advice?: string): Promise<Side> {
+async function homeSide(
+  home: string,
+  signal: AbortSignal,
+  needsNode: boolean,
+  advice?: string,
+): Promise<Side> {
   const name = `${hostname()}:${home}`;
   checkHome(home);
+  if (needsNode) return await nodeSide({ home }, name, signal);
   const taken = await takeHome(home, advice);
   if (taken.by === "command") throw taken.busy;
   // A running node holds the volumes.

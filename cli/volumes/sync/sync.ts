@@ -86,11 +86,11 @@ async function sync(other: string, options: Options): Promise<void> {
     );
   }
   await interruptible(() => "Stopped: everything exchanged so far is kept", async (signal) => {
-    let begun = false;
-    const onDone = () => begun = true;
+    let begun: HasNode | undefined;
+    const onDone = (hasNode: HasNode) => begun = hasNode;
     for (let said = "";;) {
       try {
-        return await bringTogether(other, options, signal, onDone);
+        return await bringTogether(other, options, signal, begun, onDone);
       } catch (thrown) {
         // After ^C, report the interruption instead of the error that it caused.
         signal.throwIfAborted();
@@ -105,19 +105,23 @@ async function sync(other: string, options: Options): Promise<void> {
   });
 }
 
+/** Whether a node runs on each side. */
+type HasNode = Readonly<Record<"mine" | "theirs", boolean>>;
+
 /**
  * Opens both sides and syncs their volumes: once, or with `watch` until a side is lost. `onDone` is called after each
- * round.
+ * round. A side that had a node `before` needs it again: holding its home would keep that node from restarting.
  */
 async function bringTogether(
   other: string,
   options: Options,
   signal: AbortSignal,
-  onDone: () => void,
+  before: HasNode | undefined,
+  onDone: (hasNode: HasNode) => void,
 ): Promise<void> {
   refuseOrdinaryFolder(other);
-  await using mine = await ownSide(options, signal);
-  await using theirs = await otherSide(other, signal);
+  await using mine = await ownSide(options, signal, before?.mine);
+  await using theirs = await otherSide(other, signal, before?.theirs);
   await using relays = new FetchRelays(mine, theirs);
   const pairs = await shared(mine, theirs, options.volume ?? []);
   let failed = false;
@@ -131,7 +135,7 @@ async function bringTogether(
       });
       failed = !isDone || failed;
     }
-    onDone();
+    onDone({ mine: !mine.isHeld, theirs: !theirs.isHeld });
     if (!options.watch) break;
     progress.end();
     await sleep(WATCH_MS, undefined, { signal });

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { assertBytes } from "../../support/assert_bytes.ts";
 import { DatabaseSync } from "node:sqlite";
+import { setTimeout as sleep } from "node:timers/promises";
 import { receiveClone, type Source, verify } from "../../../state/worker/mod.ts";
 import { inFolder, lux9, ok, run } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
@@ -230,6 +231,8 @@ Deno.test("sync: --watch goes on with a node that was started anew", async () =>
       await reader.read();
       assert.equal((await first.stop()).code, 0);
       await first[Symbol.asyncDispose]();
+      // The watch tries again meanwhile, and must leave the data directory to the node.
+      await sleep(8000);
       await using _again = await TestNode.start({ home: a, yaml });
       await Deno.writeTextFile(`${folder}/new`, "new\n");
       await ok("put", `${folder}/new`, "/data/new", "--home", a);
