@@ -140,7 +140,7 @@ async function recordChanges(
 export async function tellLateEnd(held: HeldLease): Promise<void> {
   const endMs = uptimeMs() + LATE_END_MS;
   while (uptimeMs() < endMs) {
-    // The node answers that the lease is gone when it has looked. One that is down has forgotten the command.
+    // The node answers that the lease is gone when it has looked. One that is down looks when it starts.
     const answer = await askAnew(held.connectOptions, { kind: "finish", ...held.lease }, LATE_END_MS)
       .catch(() => undefined);
     if (answer?.state !== "waiting") return;

@@ -21,21 +21,21 @@ const TAG_BYTES = 16;
 const REPORT = z.array(z.object({ share: z.string().max(64), node: z.string().max(64), sealed: z.string() }))
   .max(ENTRIES_MAX);
 
-/** Adds this node's late changes in one volume to the lock's report. It shows here at once, and elsewhere when the voters have it. */
+/** Adds this node's late changes in one volume to the lock's report. It shows here at once, and this resolves when it is final. */
 export function reportLateFiles(
   { agreed, onError }: Host,
   lease: string,
   share: string,
   store: VolumeStore,
   paths: readonly string[],
-): void {
+): Promise<void> {
   const named = paths.slice(0, PATHS_MAX).join(", ").slice(0, TEXT_CHARS_MAX);
   const text = paths.length > PATHS_MAX ? `${named} and ${paths.length - PATHS_MAX} more` : named;
   const entry = { share, node: agreed.member, sealed: seal(store, text) };
   const report = [...readReport(agreed.provisional, lease), entry].slice(-ENTRIES_MAX);
   const path = reportPath(lease);
   const data = Buffer.from(`${JSON.stringify(report)}\n`).toString("base64");
-  agreed.submit({ kind: "write", path, data, mode: 0o644, time: Date.now() }).then((refusal) => {
+  return agreed.submit({ kind: "write", path, data, mode: 0o644, time: Date.now() }).then((refusal) => {
     if (refusal) onError(`/agreed/${path}`, new NineError(refusal.code, refusal.reason));
   });
 }

@@ -2,11 +2,12 @@ import { Serial } from "../../lib/async/serial.ts";
 import { has } from "./arrival.ts";
 import { changedPaths } from "./changed_paths.ts";
 import { type Host, replicasOf, storeOf } from "./host.ts";
+import type { KeptTurn } from "./kept_turns.ts";
 import { lateFiles, type LostRecords, partAfter } from "./late_files.ts";
 import { reportLateFiles } from "./late_report.ts";
-import { type Change, lastRecordOf, type Note } from "./note.ts";
+import { type Change, lastRecordOf } from "./note.ts";
 import { readNote, reportPath } from "./note_files.ts";
-import { type Baseline, ownChanges } from "./own_changes.ts";
+import { ownChanges } from "./own_changes.ts";
 
 /** By share and author: the number of a record. */
 type Counts = Map<string, number>;
@@ -20,27 +21,56 @@ interface Unseen extends LostRecords {
   readonly compared: Counts;
 }
 
+/** The part of a lost turn that outlasts a restart of the node. */
+export interface LostState {
+  /** If not, the node's next start counts as the command's end. */
+  readonly hasEnded: boolean;
+  readonly earlier: Counts;
+  readonly claimed: Counts;
+  readonly unseen: readonly Unseen[];
+}
+
+export interface Loss {
+  readonly turn: KeptTurn;
+  /** The node has restarted since the command began. */
+  readonly isRestored: boolean;
+  /** The command's changes, if it is known to have ended. */
+  readonly finished?: Promise<readonly Change[]> | undefined;
+}
+
 /** A command of this node whose lock has ended without its note. Reports the changes with which it may have undone later work. */
 export class LostTurn {
   readonly #serial = new Serial();
-  #unseen: Unseen[] = [];
+  readonly #loss: Loss;
+  #unseen: Unseen[];
+  /** Their report is not final yet, so a restart could lose it. */
+  readonly #reporting = new Set<Unseen>();
   /** The records up to these are not of later holders. */
-  readonly #earlier: Counts = new Map();
+  readonly #earlier: Counts;
   /** This node's records up to these have been collected, or belong to later commands. */
-  readonly #claimed: Counts = new Map();
+  readonly #claimed: Counts;
   #ending: Promise<void> | undefined;
   #hasEnded = false;
 
-  /** `finished` has the command's changes if it is known to have ended. */
+  /** `onState` is called after each step, with undefined if a restart would leave nothing to do. */
   constructor(
     readonly host: Host,
-    readonly lease: string,
-    readonly note: Note,
-    readonly baseline: Baseline,
+    loss: Loss,
     readonly signal: AbortSignal,
-    finished: Promise<readonly Change[]> | undefined,
+    readonly onState: (state: LostState | undefined) => void,
   ) {
+    const { turn: { note, lost }, finished } = this.#loss = loss;
+    this.#unseen = [...lost?.unseen ?? []];
+    this.#earlier = new Map(lost?.earlier);
+    this.#claimed = new Map(lost?.claimed);
     raise(this.#earlier, note.changes);
+    // These records were handed over, such as those of later commands before a restart.
+    raise(this.#claimed, readNote(host.agreed.ledger, this.lease)?.changes ?? []);
+    if (lost) {
+      this.#hasEnded = lost.hasEnded;
+      this.#ending = lost.hasEnded ? Promise.resolve() : this.end();
+      return;
+    }
     // A killed command never tells of its end, so its changes so far count already.
     const collecting = this.#run(async () => {
       await this.#collect(await finished);
@@ -51,6 +81,10 @@ export class LostTurn {
       this.#hasEnded = finished !== undefined;
     });
     if (finished) this.#ending = collecting;
+  }
+
+  get lease(): string {
+    return this.#loss.turn.name;
   }
 
   /** Nothing is left to report. */
@@ -79,15 +113,29 @@ export class LostTurn {
   }
 
   #run<T>(step: () => Promise<T>): Promise<T | undefined> {
-    return this.#serial.run(step).catch((thrown) => {
+    return this.#serial.run(async () => {
+      const result = await step();
+      this.#tellState();
+      return result;
+    }).catch((thrown) => {
       if (!this.signal.aborted) this.host.onError(`/agreed/${reportPath(this.lease)}`, thrown);
       return undefined;
     });
   }
 
+  #tellState(): void {
+    // A step that the node's stop has cut short may have missed changes.
+    if (this.signal.aborted) return;
+    const hasEnded = this.#hasEnded || this.#loss.isRestored;
+    const unseen = [...this.#unseen, ...this.#reporting];
+    const state = { hasEnded, earlier: this.#earlier, claimed: this.#claimed, unseen };
+    this.onState(hasEnded && unseen.length === 0 ? undefined : state);
+  }
+
   async #collect(known: readonly Change[] | undefined): Promise<void> {
-    const { host, baseline } = this;
-    const all = known ?? (await ownChanges(host, this.note, baseline, this.signal)).changes;
+    const { host } = this;
+    const { note, baseline } = this.#loss.turn;
+    const all = known ?? (await ownChanges(host, note, baseline, this.signal)).changes;
     const fresh = after(this.#claimed, all);
     raise(this.#claimed, fresh);
     for (const replica of replicasOf(host)) {
@@ -124,7 +172,11 @@ export class LostTurn {
       raise(compared, later);
       // The next holder may lack these records too, and change their files.
       if (files?.length === 0) continue;
-      if (files) reportLateFiles(host, lease, share, store, files);
+      if (files) {
+        void reportLateFiles(host, lease, share, store, files)
+          .then(() => this.#run(() => Promise.resolve(this.#reporting.delete(unseen))));
+        this.#reporting.add(unseen);
+      }
       this.#unseen = this.#unseen.filter((one) => one !== unseen);
     }
     return isComplete;

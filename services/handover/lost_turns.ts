@@ -1,10 +1,9 @@
 import { pause } from "../../lib/async/pause.ts";
-import type { Held } from "../../mesh/consensus/agreed/mod.ts";
 import type { Host } from "./host.ts";
-import { LostTurn } from "./lost_turn.ts";
-import type { Change, Note } from "./note.ts";
+import type { KeptTurns } from "./kept_turns.ts";
+import { type Loss, LostTurn } from "./lost_turn.ts";
+import type { Change } from "./note.ts";
 import { notePath } from "./note_files.ts";
-import type { Baseline } from "./own_changes.ts";
 
 /** A killed command never tells of its end, so the oldest turns give way. */
 const TURNS_MAX = 100;
@@ -22,12 +21,24 @@ export class LostTurns {
   /** By holder. */
   readonly #watched = new Map<string, Watched>();
 
-  constructor(readonly host: Host, readonly signal: AbortSignal) {}
+  constructor(readonly host: Host, readonly kept: KeptTurns, readonly signal: AbortSignal) {}
 
-  add(held: Held, note: Note, baseline: Baseline, finished: Promise<readonly Change[]> | undefined): void {
-    const turn = new LostTurn(this.host, held.name, note, baseline, this.signal, finished);
-    this.#watched.set(held.holder, { turn });
-    if (this.#watched.size > TURNS_MAX) this.#watched.delete(this.#watched.keys().next().value!);
+  add(loss: Loss): void {
+    const { host, kept } = this;
+    const { name, holder } = loss.turn;
+    const turn = new LostTurn(host, loss, this.signal, (lost) => {
+      if (lost === undefined) kept.remove(holder);
+      else if (this.#watched.has(holder)) {
+        kept.write({ ...loss.turn, lost }).catch((thrown) =>
+          host.onError(`/agreed/${notePath(name)}`, thrown)
+        );
+      }
+    });
+    this.#watched.set(holder, { turn });
+    if (this.#watched.size <= TURNS_MAX) return;
+    const oldest = this.#watched.keys().next().value!;
+    this.#watched.delete(oldest);
+    kept.remove(oldest);
   }
 
   /** See `LostTurn.end`. Undefined if this holder's turn is not lost. */

@@ -19,7 +19,7 @@ interface ReplicaBaseline {
   readonly logged: number;
   /** The number of records of each of this node's authors. */
   readonly counts: ReadonlyMap<string, number>;
-  readonly pending: PendingPaths | undefined;
+  readonly pending?: PendingPaths | undefined;
 }
 
 export interface OwnChanges {
@@ -45,7 +45,7 @@ export async function baselineOf(host: Host): Promise<Baseline> {
   return { startMs: Date.now(), replicas };
 }
 
-/** Without a baseline, as after a restart of the node, all of its changes count. */
+/** Without a baseline, as after an upgrade of the node, all of its changes count. */
 export async function ownChanges(
   host: Host,
   note: Note,

@@ -7,6 +7,7 @@ import { undoneChange } from "./undone_change.ts";
 import { Arrival, Stalled } from "./arrival.ts";
 import { type Baseline, baselineOf, ownChanges } from "./own_changes.ts";
 import { type Host, meshOf } from "./host.ts";
+import { type KeptTurn, KeptTurns } from "./kept_turns.ts";
 import { LostTurns } from "./lost_turns.ts";
 import { type Additions, type Change, nextNote, type Note, noteFound } from "./note.ts";
 import { noteChanges, notePath, readNote } from "./note_files.ts";
@@ -43,19 +44,20 @@ export class Turns {
   readonly #shown = new Map<string, number>();
   readonly #unsubscribe: () => void;
   readonly #closing = new AbortController();
+  readonly #kept: KeptTurns;
   readonly #lost: LostTurns;
 
-  constructor(host: Host) {
+  /** Goes on with the turns that are kept in `folder`. */
+  constructor(host: Host, folder: string) {
     this.#host = host;
-    this.#lost = new LostTurns(host, this.#closing.signal);
-    this.#unsubscribe = host.agreed.progressed.subscribe(() => {
-      for (const turn of this.#turns.values()) {
-        if (this.#fenceOf(turn) !== undefined) continue;
-        this.#end(turn);
-        this.#keepIfLost(turn);
-      }
-      this.#lost.notesChanged();
-    });
+    this.#kept = new KeptTurns(folder, host.onError);
+    this.#lost = new LostTurns(host, this.#kept, this.#closing.signal);
+    for (const turn of this.#kept.read(host.agreed.member)) {
+      if (turn.lost) this.#lost.add({ turn, isRestored: true });
+      else this.#turns.set(turn.holder, { ...turn, waiting: new AbortController() });
+    }
+    this.#unsubscribe = host.agreed.progressed.subscribe(() => this.#followLedger());
+    this.#followLedger();
   }
 
   async begin(held: Held, skips: boolean): Promise<Waited> {
@@ -111,16 +113,19 @@ export class Turns {
     return paths.filter((path) => states.some((stateOf) => stateOf(path) === wanted)).length;
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.#closing.abort();
     this.#unsubscribe();
     for (const turn of this.#turns.values()) this.#end(turn);
+    await this.#kept.close();
   }
 
   async #arrive(turn: Turn, arrival: Arrival, skips: boolean): Promise<Waited> {
     try {
       const warnings = skips ? [] : await arrival.run(() => this.#lost.check(turn.name));
-      turn.baseline = await baselineOf(this.#host);
+      const baseline = await baselineOf(this.#host);
+      if (this.#turns.has(turn.holder)) await this.#keep(turn, baseline, skips);
+      turn.baseline = baseline;
       turn.isInSync = !skips;
       return { state: "done", warnings };
     } catch (thrown) {
@@ -129,6 +134,20 @@ export class Turns {
         : `${arrival.waitsFor}: ${reasonOf(thrown)}`;
       return { state: "stalled", waitsFor };
     }
+  }
+
+  /** A command runs only if its late changes could be reported, unless it `skips` the lock's checks. */
+  async #keep(turn: Turn, baseline: Baseline, skips: boolean): Promise<void> {
+    try {
+      await this.#kept.write(this.#asKept(turn, baseline));
+    } catch (thrown) {
+      if (!skips) throw new Stalled(`a data directory that takes writes, as ${reasonOf(thrown)}`);
+      this.#host.onError(`/agreed/${notePath(turn.name)}`, thrown);
+    }
+  }
+
+  #asKept({ name, holder, fence, note }: Turn, baseline: Baseline): KeptTurn {
+    return { member: this.#host.agreed.member, name, holder, fence, note, baseline };
   }
 
   async #finish(turn: Turn): Promise<Waited> {
@@ -188,10 +207,23 @@ export class Turns {
     return lease?.holder === holder && lease.by === member ? lease.fence : undefined;
   }
 
-  #keepIfLost(turn: Turn): void {
-    const { name, fence, note, baseline, finishing } = turn;
-    if (baseline === undefined || readNote(this.#host.agreed.ledger, name)?.fence === fence) return;
-    this.#lost.add(turn, note, baseline, finishing?.then(() => turn.changes ?? []));
+  /** Ends the turns whose leases are gone, and goes on watching those that left no note. */
+  #followLedger(): void {
+    for (const turn of this.#turns.values()) {
+      if (this.#fenceOf(turn) !== undefined) continue;
+      this.#end(turn);
+      const { name, holder, fence, arrival, baseline, finishing } = turn;
+      if (baseline === undefined || readNote(this.#host.agreed.ledger, name)?.fence === fence) {
+        this.#kept.remove(holder);
+        continue;
+      }
+      this.#lost.add({
+        turn: this.#asKept(turn, baseline),
+        isRestored: arrival === undefined,
+        finished: finishing?.then(() => turn.changes ?? []),
+      });
+    }
+    this.#lost.notesChanged();
   }
 
   #end({ holder, waiting }: Turn): void {

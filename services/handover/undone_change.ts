@@ -30,7 +30,7 @@ export async function undoneChange(
   for (const replica of replicasOf(host)) {
     const store = await storeOf(host, replica);
     if (store === undefined) continue;
-    // A node that has restarted, or is of release 0.7.0, makes no report.
+    // A node of release 0.7.0 makes no report.
     const trace = mayHaveTraces && undoneIn(store, replica.volume, files);
     if (trace) return trace;
     const late = reportedFiles(ledger, lease, replica.share, store);
