@@ -11,7 +11,7 @@ import { Look } from "../pending/marks.ts";
 import { isStampProof } from "../bases/content_checks.ts";
 import type { Pass } from "./pass.ts";
 import { isSteady, type Name, seeLocal, seeTree, treeHashes } from "./seen.ts";
-import { databaseUse, mayBeOpenDatabase } from "./database_files.ts";
+import { databaseUse, mayBeOpenDatabase } from "./database/database_files.ts";
 import { attempt } from "../disk/disk.ts";
 import { adoptLeftBehind } from "../backup/left_behind.ts";
 import { isIgnoredElsewhere } from "./incoming_rules.ts";

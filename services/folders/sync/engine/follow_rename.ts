@@ -8,7 +8,7 @@ import type { Entry, Side } from "../types.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import type { Name } from "./seen.ts";
-import { mayBeOpenDatabase } from "./database_files.ts";
+import { mayBeOpenDatabase } from "./database/database_files.ts";
 import { holdIgnored } from "./held_files.ts";
 import { moveRemovedConflicts } from "./move_removed_conflicts.ts";
 import { holdsRules } from "../ignore/ignore_rules.ts";

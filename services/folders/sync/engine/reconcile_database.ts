@@ -13,7 +13,7 @@ import {
   headOf,
   isWrittenWithoutJournal,
   readDatabase,
-} from "./database_files.ts";
+} from "./database/database_files.ts";
 import { copyIfBusy, prepareCopiedSend } from "./database/copy_if_busy.ts";
 import type { QuickCopy } from "./database/quick_copy.ts";
 import { mayDelete } from "./deletion.ts";

@@ -2,7 +2,7 @@
 import { Errno, NineError } from "../../../../../os/mod.ts";
 import { BLOCK_BYTES, hashOf } from "../../entry.ts";
 import { BusyDatabase } from "../../pending/busy_databases.ts";
-import { type DatabaseFile, type DatabaseName, isKnownFile, readDatabase } from "../database_files.ts";
+import { type DatabaseFile, type DatabaseName, isKnownFile, readDatabase } from "./database_files.ts";
 import type { Pass } from "../pass.ts";
 import { hashBlocks, REST_MS, type Seen } from "../seen.ts";
 import { fillPart } from "../send/ingest.ts";

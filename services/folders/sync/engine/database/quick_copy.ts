@@ -19,7 +19,7 @@ import { Disk } from "../../disk/disk.ts";
 import { type LocalFile, racyMs } from "../../disk/local_file.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, split } from "../../entry.ts";
 import type { Entry, Loaded } from "../../types.ts";
-import { isWrittenWithoutJournal } from "../database_files.ts";
+import { isWrittenWithoutJournal } from "./database_files.ts";
 import type { Pass } from "../pass.ts";
 
 /** The length of a database's header. Those of the journal and the log are shorter. */

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { blockCount, hashOf, parseTime } from "../../entry.ts";
 import type { BaseIndex } from "../../bases/base_index.ts";
-import type { DatabaseFile } from "../database_files.ts";
+import type { DatabaseFile } from "./database_files.ts";
 import type { Pass } from "../pass.ts";
 
 const DATABASE_HEADER_BYTES = 100;

@@ -1,4 +1,4 @@
-import { isName } from "../../../../state/entries/mod.ts";
+import { isName } from "../../../../../state/entries/mod.ts";
 import {
   type Companion,
   COMPANIONS,
@@ -7,16 +7,16 @@ import {
   isHot,
   journalModeOf,
   PAGE_BYTES_MIN,
-} from "../../../../state/store/sqlite_files.ts";
-import { type LocalFile, racyMs } from "../disk/local_file.ts";
-import { BLOCK_BYTES, changedMeanwhile, split } from "../entry.ts";
-import type { Entry, Side } from "../types.ts";
-import type { Base } from "../bases/base_index.ts";
-import { isStampProof } from "../bases/content_checks.ts";
-import type { Pass } from "./pass.ts";
-import { type Name, readLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
-import { isLockedAgainst, type Use } from "../../../../os/libc/file_use.ts";
-import type { Disk } from "../disk/disk.ts";
+} from "../../../../../state/store/sqlite_files.ts";
+import { type LocalFile, racyMs } from "../../disk/local_file.ts";
+import { BLOCK_BYTES, changedMeanwhile, split } from "../../entry.ts";
+import type { Entry, Side } from "../../types.ts";
+import type { Base } from "../../bases/base_index.ts";
+import { isStampProof } from "../../bases/content_checks.ts";
+import type { Pass } from "../pass.ts";
+import { type Name, readLocal, type Seen, seeTree, treeHashes } from "../seen.ts";
+import { isLockedAgainst, type Use } from "../../../../../os/libc/file_use.ts";
+import type { Disk } from "../../disk/disk.ts";
 
 /** One of the names of an SQLite database. In a list of them, the database itself comes first. */
 export interface DatabaseName extends Name {

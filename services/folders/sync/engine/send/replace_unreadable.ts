@@ -1,9 +1,9 @@
-import { Errno, NineError } from "../../../../os/mod.ts";
-import { Unconfirmed } from "../pending/backlog.ts";
-import type { Pass } from "./pass.ts";
-import type { Name, Seen } from "./seen.ts";
-import { sendFile } from "./send/send.ts";
-import { isInFolder } from "./tree_block.ts";
+import { Errno, NineError } from "../../../../../os/mod.ts";
+import { Unconfirmed } from "../../pending/backlog.ts";
+import type { Pass } from "../pass.ts";
+import type { Name, Seen } from "../seen.ts";
+import { sendFile } from "./send.ts";
+import { isInFolder } from "../tree_block.ts";
 
 /**
  * Sends the folder's changed file in place of one whose contents the volume cannot get, as after a restore from a damaged
