@@ -24,11 +24,16 @@ Deno.test("the node of a lost holder restarts", (t) =>
     fs.mkdirSync(ofA);
     await ok("share", ofA, "--sync", "--home", a.home);
     await ok("subscribe", "office", "--sync", ofB, "--home", b.home);
-    const startB = () => b.start(read(`${b.home}/lux9.yaml`));
     const count = (name: string, text: string) =>
       underLock(a, () => fs.writeFileSync(`${ofA}/${name}`, text));
     const shows = (path: string, text: string | undefined) =>
       until(`${path} has ${text}`, () => read(path) === text, WAIT_MS);
+
+    async function startB(): Promise<void> {
+      await b.start(read(`${b.home}/lux9.yaml`));
+      const hasVoters = () => ask(b.tree, { kind: "show", name: NAME }).then(() => true, () => false);
+      await until("b reaches the voter", hasVoters, WAIT_MS);
+    }
 
     async function beginOnB() {
       const turn = await take(b);
