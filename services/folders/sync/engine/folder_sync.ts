@@ -1,4 +1,4 @@
-import { backOffMs, reasonOf } from "../../../../os/mod.ts";
+import { backOffMs } from "../../../../os/mod.ts";
 import { Slice } from "../../../../lib/async/turns.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import type { Disk } from "../disk/disk.ts";
@@ -19,6 +19,7 @@ import type {
 } from "../types.ts";
 import { Backlog, type Deletion } from "../pending/backlog.ts";
 import { findUnsynced } from "../pending/find_unsynced.ts";
+import { errorStatus, folderStatus, type StatusFacts, unconfirmedOf } from "./folder_status.ts";
 import { unsyncedFacts } from "./unsynced_facts.ts";
 import { endFirstSync } from "./incoming_rules.ts";
 import { ArrivalReads } from "../bases/arrival_reads.ts";
@@ -36,14 +37,13 @@ import { walk } from "./walk.ts";
 import { LongJobs } from "../pending/long_jobs.ts";
 import { chunkIds, gearTable } from "../../../../state/chunks/mod.ts";
 import { ContentChecks } from "../bases/content_checks.ts";
-import { heldReason, problemsReason, unconfirmedReason } from "../pending/reasons.ts";
 import { forgetRemovedHolds } from "./held_files.ts";
 import type { Remote } from "../../../../lib/supervisor/mod.ts";
 import { Exclusions } from "../ignore/exclusions.ts";
-import { dismissMassDeletion, recentMassDeletion } from "../bases/mass_deletion.ts";
+import { dismissMassDeletion } from "../bases/mass_deletion.ts";
 import { acceptDamage } from "../bases/damage.ts";
-import { dismissSilentEdits, silentEditsNotice } from "../bases/silent_edits.ts";
-import { dismissUndoneEdits, undoneEdits } from "../bases/undone_edits.ts";
+import { dismissSilentEdits } from "../bases/silent_edits.ts";
+import { dismissUndoneEdits } from "../bases/undone_edits.ts";
 import { noteUnfinished } from "../bases/unfinished_times.ts";
 import { OutsideLinks } from "../links/outside_links.ts";
 import { noteStop } from "../bases/rollback.ts";
@@ -79,7 +79,6 @@ const AFTER_FAILURE = { firstMs: 500, lastMs: 5000 };
 /** A restore point from a longer round counts as unfinished. */
 const LONG_ROUND_MS = 2000;
 const ROUNDS_MAX = 100;
-const GROWING_SHOWN_MAX = 100;
 const PENDING_MAX = 1000;
 
 interface Waiter {
@@ -226,7 +225,7 @@ export class FolderSync implements Watcher {
     if (this.#continuationQuestion && !this.#failure) return this.#answerContinuation("confirmed");
     const held = { ...this.#deletions.held };
     this.#sides.acceptsOther = this.#failure?.error instanceof Missing;
-    const { question, paths = [] } = this.#unconfirmed() ?? {};
+    const { question, paths = [] } = unconfirmedOf(this.#statusFacts()) ?? {};
     this.#orders.push(async (index) => {
       if (question === undefined) {
         dismissMassDeletion(index);
@@ -257,7 +256,7 @@ export class FolderSync implements Watcher {
     if (this.#options.direction !== "send-only" && this.#deletions.heldSide === undefined) {
       const damaged = this.#backlog.damagedPaths();
       if (damaged.length > 0) return this.#review(damaged, this.#backlog.repairing);
-      const { question, paths = [] } = this.#unconfirmed() ?? {};
+      const { question, paths = [] } = unconfirmedOf(this.#statusFacts()) ?? {};
       if (question === "send deleted") return this.#review(paths, this.#backlog.discarding);
     }
     const paths = this.#deletions.heldPaths();
@@ -291,58 +290,7 @@ export class FolderSync implements Watcher {
   }
 
   status(): FolderStatus {
-    const scanSeconds = this.#isUnwatched ? UNWATCHED_SCAN_MS / 1000 : undefined;
-    let totals = { files: 0, bytes: 0 };
-    let massDeletion: FolderStatus["massDeletion"];
-    let undone: FolderStatus["undoneEdits"];
-    let silentEdits: string | undefined;
-    let lacksChangeTimes: boolean | undefined;
-    let growing: string[] = [];
-    try {
-      totals = this.#index?.totals() ?? totals;
-      growing = this.#index?.growingPaths().slice(0, GROWING_SHOWN_MAX) ?? [];
-      massDeletion = this.#index && recentMassDeletion(this.#index, Date.now());
-      undone = this.#index && undoneEdits(this.#index, Date.now());
-      silentEdits = this.#index && silentEditsNotice(this.#index, Date.now());
-      if (this.#index && this.#contentChecks.mayMissEdits(this.#index)) lacksChangeTimes = true;
-    } catch {
-      // The next pass meets the same error, and reports it.
-    }
-    const problems = this.#backlog.notes("problems");
-    const unsynced = this.#backlog.notes("unsynced");
-    const { state, reason, failures } = this.progress();
-    const mounts = this.#backlog.mounts();
-    return {
-      state,
-      reason,
-      ...totals,
-      copyingBytes: this.#jobs.bytes || undefined,
-      deletions: { ...this.#deletions.held },
-      isContinuing: this.#continuationQuestion && true,
-      problems,
-      unsynced,
-      specialFiles: this.#backlog.specialFiles() || undefined,
-      unfinished: this.#backlog.unfinishedCopies(),
-      growing: growing.length > 0 ? growing : undefined,
-      massDeletion,
-      undoneEdits: undone,
-      failures,
-      skippedMounts: mounts.length > 0 ? mounts : undefined,
-      outsideLinks: this.#links.list(),
-      unconfirmed: this.#unconfirmed()?.paths.length,
-      question: this.#unconfirmed()?.question,
-      isStarting: !this.#isScanned && !this.#failure || undefined,
-      notice: this.#thin.advice ?? this.#sides.notice ?? this.#restored.notice ?? this.#keptRights.notice ??
-        silentEdits,
-      ignoreWarning: this.#options.direction === "receive-only"
-        ? undefined
-        : this.#backlog.leftovers.warning(this.#options.path),
-      ignoredBelow: this.#backlog.ignoredBelow.list(),
-      scanSeconds,
-      scannedAt: this.#isUnwatched ? this.#scannedAt : undefined,
-      lacksChangeTimes,
-      canRefill: this.#failure?.error instanceof Missing && this.#failure.error.canRefill || undefined,
-    };
+    return folderStatus(this.#statusFacts(), this.progress());
   }
 
   progress(awaitedMs?: number): FolderProgress {
@@ -355,7 +303,7 @@ export class FolderSync implements Watcher {
     if (this.#thin.hasSuspects) this.#mark("", 0, 0);
     const { failures, sinceMs } = this.#backlog.tally();
     const isSynced = this.#isSettled() && sinceMs === Infinity;
-    const { state = isSynced ? "synced" : "syncing", reason } = this.#errorStatus() ?? {};
+    const { state = isSynced ? "synced" : "syncing", reason } = errorStatus(this.#statusFacts()) ?? {};
     const { next, running } = this.#noticedMs;
     const now = performance.now();
     const nowMs = performance.timeOrigin + now;
@@ -413,30 +361,24 @@ export class FolderSync implements Watcher {
     this.#reported = state;
   }
 
-  #unconfirmed(): ReturnType<Backlog["unconfirmed"]> {
-    return this.#failure || this.#deletions.heldSide ? undefined : this.#backlog.unconfirmed();
-  }
-
-  #errorStatus(): { state?: FolderStatus["state"]; reason: string } | undefined {
-    const error = this.#failure?.error;
-    if (error) return { state: error instanceof Missing ? "missing" : "failing", reason: reasonOf(error) };
-    if (this.#continuationQuestion) return { state: "held", reason: this.#continuationQuestion.text };
-    const side = this.#deletions.heldSide;
-    if (side) {
-      const facts = {
-        side,
-        files: this.#deletions.held[side],
-        mayBeClone: this.#deletions.mayBeClone,
-        isThin: this.#thin.isOn,
-      };
-      return { state: "held", reason: heldReason(this.#options.folder, facts) };
-    }
-    if (this.#thin.lastError) return { state: "failing", reason: this.#thin.lastError };
-    const unconfirmed = this.#unconfirmed();
-    if (unconfirmed) return { state: "incomplete", reason: unconfirmedReason(this.#options, unconfirmed) };
-    const problems = this.#backlog.notes("problems");
-    if (problems.count === 0) return undefined;
-    return { state: "incomplete", reason: problemsReason(problems, this.#thin.advice) };
+  #statusFacts(): StatusFacts {
+    return {
+      options: this.#options,
+      index: this.#index,
+      backlog: this.#backlog,
+      deletions: this.#deletions,
+      thin: this.#thin,
+      jobs: this.#jobs,
+      links: this.#links,
+      contentChecks: this.#contentChecks,
+      failure: this.#failure,
+      continuationQuestion: this.#continuationQuestion,
+      isScanned: this.#isScanned,
+      notice: this.#sides.notice ?? this.#restored.notice ?? this.#keptRights.notice,
+      unwatched: this.#isUnwatched
+        ? { scanSeconds: UNWATCHED_SCAN_MS / 1000, scannedAt: this.#scannedAt }
+        : undefined,
+    };
   }
 
   #isSettled(): boolean {
@@ -523,7 +465,7 @@ export class FolderSync implements Watcher {
     if (this.#waiters.values().some(({ rounds }) => rounds === 0)) this.#dueMs = nowMs;
     this.#arm();
     this.#announceReport();
-    const problem = this.#errorStatus()?.reason;
+    const problem = errorStatus(this.#statusFacts())?.reason;
     if (problem !== this.#lastError) this.#onError(this.#lastError = problem);
     // A folder that programs change all the time never settles.
     const isOver = this.#failure !== undefined || this.#isSettled();
