@@ -343,11 +343,11 @@ export class Restores {
       // A damaged pack does not end a restore, so the damage is in another object.
       const isDamage = errnoOf(thrown) === Errno.EIO && !(thrown instanceof Outage);
       if (head && isDamage && !backup?.file.memory.scrub?.refused) {
-        await backup?.suspect(refsOf(head).map(({ name }) => name), reasonOf(thrown));
+        await backup?.incidents.suspect(refsOf(head).map(({ name }) => name), reasonOf(thrown));
       }
       throw thrown;
     });
-    await backup?.suspect(restored.damaged, restored.problems[0]);
+    await backup?.incidents.suspect(restored.damaged, restored.problems[0]);
     // With another state, it may be another of the disks that take turns at this path.
     if (readsAll && backup && restored.time === backup.file.memory.head?.time) {
       await backup.scrubber.noteFullRead(beganMs).catch(this.host.onError);

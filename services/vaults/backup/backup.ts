@@ -4,7 +4,7 @@ import { Serial } from "../../../lib/async/serial.ts";
 import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import { claimOf, type Damage, damageText, upgradeRefusal } from "../head/mod.ts";
+import { claimOf, damageText, upgradeRefusal } from "../head/mod.ts";
 import { incarnationOf, runJob, type UpdateJob, volumeFacts } from "../job/mod.ts";
 import { lockWhenFree, type VaultStore, Watchdog } from "../store/mod.ts";
 import { type BackupFile, backupName, writeBackup } from "../backup_file.ts";
@@ -25,6 +25,7 @@ import {
   reasonToWrite,
 } from "./backup_rules.ts";
 import { FirstScans } from "./first_scan.ts";
+import { Incidents } from "./incidents.ts";
 import { ObjectLocks } from "./object_locks.ts";
 import { ReadRefusals } from "./read_refusals.ts";
 import { Schedule } from "./schedule.ts";
@@ -76,6 +77,7 @@ export type Request =
 /** Keeps one volume and one vault equal. */
 export class Backup {
   readonly access: VaultAccess;
+  readonly incidents: Incidents;
   readonly locks: ObjectLocks;
   readonly scrubber: Scrubber;
   readonly refusals: ReadRefusals;
@@ -93,10 +95,8 @@ export class Backup {
       writers: this.access.members()?.writers,
       self: incarnationOf(store),
     }),
-    onDamage: (damage) => this.noteDamage(damage),
+    onDamage: (damage) => this.incidents.noteDamage(damage),
   });
-  /** Objects that readers have found damaged, and that are not in the memory yet. */
-  readonly #suspects = new Set<string>();
   /** The heads that the vault had when this node last found it changed. */
   foundHeads: readonly string[] = [];
   /** A command is about to make the volume rely on this vault. */
@@ -131,6 +131,15 @@ export class Backup {
   ) {
     this.access = new VaultAccess(host, this, homeSecret);
     this.#firstScans = new FirstScans(host, this, this.#stop.signal);
+    this.incidents = new Incidents(host, {
+      signal: this.#stop.signal,
+      file: () => this.file,
+      save: (changes) => this.save(changes),
+      betweenUpdates: (act) => this.betweenUpdates(act),
+      hasFailed: () => this.#lastError !== undefined,
+      forgetVaultState: () => this.#lastVaultState = undefined,
+      wake: () => this.wake(),
+    });
     this.locks = new ObjectLocks(host.buckets, this, this.#stop.signal);
     this.refusals = new ReadRefusals({
       signal: this.#stop.signal,
@@ -146,8 +155,8 @@ export class Backup {
       isUpdating: () => this.#transferredBytes !== undefined,
       peek: (signal) => this.access.peek(signal),
       save: (scrub) => this.save({ memory: { ...this.file.memory, scrub } }),
-      onDamage: (damage) => this.suspect([...damage.keys()], damageText(damage)!),
-      onError: (errno, text) => this.#report(errno, text),
+      onDamage: (damage) => this.incidents.suspect([...damage.keys()], damageText(damage)!),
+      onError: (errno, text) => this.incidents.report(errno, text),
     });
   }
 
@@ -275,40 +284,6 @@ export class Backup {
     return await this.sync({ upgrades: true });
   }
 
-  /** Marks the vault at once. The next update reads these objects, and repairs them. Resolves when that is sure. */
-  async suspect(objects: readonly string[], reason: string): Promise<void> {
-    if (await this.#mark(objects, reason)) await this.#queueRepair();
-  }
-
-  /** As `suspect`, but does not wait for a running update, which may itself be waiting for the reader. */
-  async noteDamage(damage: Damage): Promise<void> {
-    if (await this.#mark([...damage.keys()], damageText(damage)!)) void this.#queueRepair();
-  }
-
-  /** Returns false if the damage is known already. */
-  async #mark(objects: readonly string[], reason: string): Promise<boolean> {
-    const { memory, isRemoved } = this.file;
-    const known = new Set([...memory.head?.damaged ?? [], ...memory.damaged ?? [], ...this.#suspects]);
-    if (isRemoved || this.#stop.signal.aborted || objects.every((name) => known.has(name))) return false;
-    for (const name of objects) this.#suspects.add(name);
-    // On a full disk the mark stays in memory.
-    await this.#notice(reason, { isUnconfirmed: true }).catch(this.host.onError);
-    return true;
-  }
-
-  /** A running update has its own copy of the memory, so the suspects get there after it. */
-  async #queueRepair(): Promise<void> {
-    await this.#updating.run(async () => {
-      const { memory, isRemoved } = this.file;
-      if (isRemoved || this.#suspects.size === 0) return;
-      const damaged = [...this.#suspects.union(new Set(memory.damaged))];
-      this.#suspects.clear();
-      this.#lastVaultState = undefined;
-      await this.save({ memory: { ...memory, damaged } });
-    }).catch(this.host.onError);
-    this.wake();
-  }
-
   /** Records the replica's claim, and then calls `act`. The vault is read whole before it gets the only copy of anything. */
   async claiming(isRestored: boolean, act: () => Promise<void>): Promise<void> {
     if (this.isClaimed && this.#takesEvicted) return await act();
@@ -326,7 +301,7 @@ export class Backup {
     while (this.#transferredBytes !== undefined && this.file.memory.isFreeing) await pause(LOOK_MS);
     return await this.#evicting.run(() => {
       const { isFreeing, damaged } = this.file.memory;
-      if (isFreeing || damaged || this.#suspects.size > 0) {
+      if (isFreeing || damaged || this.incidents.hasSuspects) {
         throw new NineError("EAGAIN", this.#lastError?.reason ?? "its last update has not ended well");
       }
       return cache.evict(this.reader);
@@ -539,7 +514,7 @@ export class Backup {
         this.#isKeepingUp = true;
         if (request === undefined) void this.locks.keep();
         const incomplete = incompleteness(this.file, this.#hasOfferedAll, this.#store?.store.thin.isOn);
-        if (incomplete && !before) this.#report(Errno.EIO, incomplete.reason);
+        if (incomplete && !before) this.incidents.report(Errno.EIO, incomplete.reason);
         return incidents;
       } catch (thrown) {
         // A wrong paper key or id is the command's failure, and not the vault's.
@@ -604,7 +579,10 @@ export class Backup {
       } finally {
         if (request === undefined) this.#schedule.rest(beganMs);
       }
-      if (!job.onlyBegins) await this.#noteFindings(job, incidents, startMs);
+      if (!job.onlyBegins) {
+        if (job.audit === Infinity) await this.scrubber.noteFullRead(startMs).catch(this.host.onError);
+        await this.incidents.noteFindings(job, incidents);
+      }
       await this.#judgeLacking(store, { wasAudit: job.audit !== undefined });
       const storedRecords = job.volume.isThin && this.#hasOfferedAll && withLatestRecord(this.file);
       if (storedRecords) await this.save({ storedRecords });
@@ -617,18 +595,6 @@ export class Backup {
       if (seen) await this.save(seen);
     } finally {
       vault.close();
-    }
-  }
-
-  /** Records what an update that has ended well, and began at `startMs`, has shown about the vault's objects. */
-  async #noteFindings(job: UpdateJob, incidents: readonly string[], startMs: number): Promise<void> {
-    const hasReadAll = job.audit === Infinity;
-    if (hasReadAll) await this.scrubber.noteFullRead(startMs).catch(this.host.onError);
-    const { incident, memory: { head } } = this.file;
-    if (!incident || incidents.length > 0 || this.#suspects.size > 0) return;
-    if (hasReadAll && !head?.damaged && !incident.isOutsider) await this.save({ incident: undefined });
-    else if (incident.isUnconfirmed && job.memory.damaged) {
-      await this.#notice(`${incident.text}. A second look found nothing left to repair`);
     }
   }
 
@@ -684,7 +650,7 @@ export class Backup {
           // A notice that continues the last one, as with its repair, replaces it.
           if (incidents.length > 0 && text.startsWith(incidents.at(-1)!)) incidents.pop();
           incidents.push(text);
-          return this.#notice(text, { isOutsider: job.paperKey !== undefined && !job.members });
+          return this.incidents.notice(text, { isOutsider: job.paperKey !== undefined && !job.members });
         },
         onBytes: (bytes) => this.#transferredBytes = (this.#transferredBytes ?? 0) + bytes,
       },
@@ -757,18 +723,7 @@ export class Backup {
     this.#absence = thrown instanceof VaultAbsent ? thrown.absence : undefined;
     const isNews = (failure.state === "failed" || this.#absence === "wiped") &&
       failure.reason !== this.#lastError?.reason;
-    if (isNews) this.#report(errnoOf(thrown), failure.reason);
+    if (isNews) this.incidents.report(errnoOf(thrown), failure.reason);
     this.#lastError = failure;
-  }
-
-  async #notice(text: string, facts: { isOutsider?: boolean; isUnconfirmed?: boolean } = {}): Promise<void> {
-    if (text !== this.file.incident?.text || this.#lastError === undefined) this.#report(Errno.EIO, text);
-    await this.save({ incident: { time: Math.floor(Date.now() / 1000), text, ...facts } });
-  }
-
-  #report(errno: number, text: string): void {
-    this.host.onError(
-      new NineError(errno, `${this.file.volume} in ${nameOf(this.host, this.file.place)}: ${text}`),
-    );
   }
 }

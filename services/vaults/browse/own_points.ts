@@ -96,7 +96,7 @@ export class OwnPoints {
           seen: backup.file.memory.head,
           writers: access.members()?.writers,
         }),
-        onDamage: (damage) => backup.noteDamage(damage),
+        onDamage: (damage) => backup.incidents.noteDamage(damage),
         scratch: async () => {
           await Deno.mkdir(this.#scratch, { recursive: true, mode: 0o700 });
           return await Deno.makeTempDir({ dir: this.#scratch });
