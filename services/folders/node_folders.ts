@@ -1,6 +1,5 @@
 import { hash } from "node:crypto";
-import { fetchesByItself } from "../../lib/contents/mod.ts";
-import { NineError, Qt, type RequestContext } from "../../9p/mod.ts";
+import { NineError } from "../../9p/mod.ts";
 import {
   FolderRunner,
   type FolderSpec,
@@ -9,14 +8,12 @@ import {
   type RunningFolder,
   type TreeAccess,
 } from "./sync/mod.ts";
-import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Serial } from "../../lib/async/serial.ts";
-import { shellWord } from "../../lib/text/shell_word.ts";
-import { splitWords } from "../../lib/text/words.ts";
 import { ignoreErrno, reasonOf } from "../../os/mod.ts";
-import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
+import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { shareOf } from "./sync/disk/linked_directory.ts";
+import { FolderCommands } from "./folder_commands.ts";
 import { FolderMonitor } from "./folder_monitor.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import {
@@ -27,45 +24,29 @@ import {
   type SentChanges,
 } from "./folder_handover.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
-import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
-import { checkFolder, checkPlace, type FolderLocation } from "./check_place.ts";
+import { foldersInVolume, namespaceAccess, openingOf, storeAt, volumeAt } from "./namespace_access.ts";
+import { checkPlace, type FolderLocation } from "./check_place.ts";
 import { localRealPath, realPath } from "./real_path.ts";
 import { missedExclusions } from "./backups/missed_exclusions.ts";
 import { linkGaps } from "./links/link_gaps.ts";
-import { NAMED_PATH, noteNamedPath } from "./links/named_paths.ts";
 import { groupIgnored } from "./backups/group_ignored.ts";
 import { type NestedFolder, nestedFolders } from "./backups/nested_folders.ts";
-import { folderIn } from "./edits.ts";
-import { checkNoDependents, checkThin } from "./check_thin.ts";
-import type { VolumeStore } from "../../state/volume/mod.ts";
-import { pause, within } from "../../lib/async/pause.ts";
-import {
-  checkTakeBack,
-  findThinSource,
-  forgetFiles,
-  removalRefusal,
-  type ThinSource,
-} from "./thin_removal.ts";
+import { fromShare, SHARE_MS } from "./from_share.ts";
+import { checkMode } from "./check_mode.ts";
+import { within } from "../../lib/async/pause.ts";
+import { removalWarnings } from "./thin_removal.ts";
 import { makesPlainCopy, plainCopyText } from "./plain_copy.ts";
 import { FolderMemory } from "./folder_memory.ts";
 import { BackupFolders } from "./backups/backup_folders.ts";
 import type { NodeFoldersOptions } from "./options.ts";
 import { type BackedUpFolder, folderReports } from "./folder_reports.ts";
 
-const USAGE =
-  "add FOLDER PATH [both|receive-only|send-only [thin|ordinary]], name FOLDER LINK, check-thin FOLDER PATH, rm or check-rm FOLDER [force|forget], or pause, resume, wait, scan, reread, confirm, revert or retire and a FOLDER";
-/** Without a mode, a folder keeps the one that it has. */
-const MODES = [undefined, "thin", "ordinary"];
-/** A volume takes the files of a thin folder back by default. With `force` it goes on reading them there, and with `forget` it gives them up. */
-const REMOVALS = [undefined, "force", "forget"];
-const LOOK_MS = 50;
 const PREFIX = "folder-";
-/** How long a network share may take to resolve a folder's path. */
-const SHARE_MS = 5000;
 const NO_ANSWER = "Its network share does not answer. The node continues by itself when it does";
 
 /** The plain folders of a node: those of lux9.yaml, and those that other services start. */
 export class NodeFolders {
+  readonly commands: FolderCommands;
   readonly #options: NodeFoldersOptions;
   readonly #home: string;
   readonly #access: TreeAccess;
@@ -92,8 +73,6 @@ export class NodeFolders {
       readonly failure?: string;
     }
   >();
-  /** The folders whose entries a command is editing. Its job has asked about their encryption. */
-  readonly #editing = new Set<string>();
   #isStopped = false;
 
   constructor(options: NodeFoldersOptions) {
@@ -104,6 +83,15 @@ export class NodeFolders {
     this.#backups = new BackupFolders(options);
     this.#memory = new FolderMemory(options);
     this.#engine = this.#newRunner();
+    this.commands = new FolderCommands(options, {
+      access: this.#access,
+      backups: this.#backups,
+      memory: this.#memory,
+      running: this.#running,
+      declared: () => [...this.#declared.values()],
+      failureOf: (entry) => this.#declared.get(nameOf(entry))?.failure,
+      checkPlace: (location) => this.#checkPlace(location),
+    });
   }
 
   #newRunner(): FolderRunner {
@@ -194,7 +182,7 @@ export class NodeFolders {
   /** Throws if a new entry of lux9.yaml would copy encrypted files into a plain data directory without saying so. */
   async checkEncryption(entry: FolderEntry, declared: readonly FolderEntry[]): Promise<void> {
     const { folder, path, allowPlainCopy } = entry;
-    const isNew = !declared.some((one) => one.folder === folder) && !this.#editing.has(folder);
+    const isNew = !declared.some((one) => one.folder === folder) && !this.commands.isEditing(folder);
     if (!isNew || allowPlainCopy) return;
     const { namespace, call, volumes } = this.#options;
     const volume = await volumeAt(this.#options, path);
@@ -209,59 +197,16 @@ export class NodeFolders {
     );
   }
 
-  /** Throws if a folder cannot become thin, or ordinary again. One that keeps its mode passes. */
-  async checkMode(
-    { folder, path, thin = false }: FolderEntry,
-    declared: readonly FolderEntry[],
-  ): Promise<void> {
-    const before = declared.find((entry) => entry.folder === folder && entry.path === path);
-    if (thin === (before?.thin ?? false)) return;
-    const store = await this.#storeAt(path);
-    if (thin) return await this.#checkThin(path);
-    const root = store?.thin.roots().find((root) => root.folder === folder);
-    if (root) await store!.thin.run("checkDetach", [root.number]);
+  checkMode(entry: FolderEntry, declared: readonly FolderEntry[]): Promise<void> {
+    return checkMode(this.#options, entry, declared);
   }
 
-  async #checkThin(path: string, { endsLimit = false } = {}): Promise<void> {
-    checkThin(await this.#storeAt(path), { endsLimit });
-    const volume = await volumeAt(this.#options, path);
-    if (volume !== undefined) await checkNoDependents(this.#options.copyOf(volume));
-  }
-
-  /** Warns of the thin folders that an edit of lux9.yaml removes while their volumes still read from them. */
-  async removalWarnings(next: readonly FolderEntry[], declared: readonly FolderEntry[]): Promise<string[]> {
-    const warnings: string[] = [];
-    for (
-      const { folder, path } of declared.filter((entry) => !next.some((one) => nameOf(one) === nameOf(entry)))
-    ) {
-      const source = await this.#thinSource(folder, path);
-      if (source === undefined) continue;
-      warnings.push(
-        `the volume ${source.volume} has its large files only in ${folder}: lux9 folder rm copies them into the volume`,
-      );
-    }
-    return warnings;
-  }
-
-  async #thinSource(folder: string, path: string | undefined): Promise<ThinSource | undefined> {
-    const { volumes } = this.#options;
-    const volume = path && await volumeAt(this.#options, path);
-    return await findThinSource(volumes, volume ? [volume] : volumes.served(), folder);
+  removalWarnings(next: readonly FolderEntry[], declared: readonly FolderEntry[]): Promise<string[]> {
+    return removalWarnings(this.#options, next, declared);
   }
 
   #entries(): FolderEntry[] {
     return Array.from(this.#declared.values(), ({ entry }) => entry);
-  }
-
-  #entryOf(folder: string): FolderEntry | undefined {
-    return this.#entries().find((entry) => entry.folder === folder);
-  }
-
-  async #storeAt(path: string): Promise<VolumeStore | undefined> {
-    const volume = await volumeAt(this.#options, path);
-    return volume === undefined
-      ? undefined
-      : await ignoreErrno(["ENOENT"], this.#options.volumes.store(volume));
   }
 
   /** Starts, stops and restarts the folders of lux9.yaml that differ. */
@@ -329,7 +274,7 @@ export class NodeFolders {
 
   async #notePaused(name: string, { folder, path }: FolderEntry): Promise<void> {
     try {
-      const store = await this.#storeAt(path);
+      const store = await storeAt(this.#options, path);
       if (store) await this.#engine.notePaused(name, openingOf(store));
     } catch (thrown) {
       this.#options.onError(folder, path, reasonOf(thrown));
@@ -445,252 +390,9 @@ export class NodeFolders {
     return all.filter((_, i) => volumes[i] === volume);
   }
 
-  /** Throws if changes on their way to or from the folder have stalled. The folder's row has its own problems. */
-  async #scan(known: KnownFolder, signal: AbortSignal, { isThorough = false } = {}): Promise<void> {
-    const volume = known.direction === "send-only" ? undefined : await volumeAt(this.#options, known.path);
-    const before = volume === undefined ? [] : await this.#options.catchUp(volume, signal);
-    const own = await flushFolder(known, signal, { isThorough });
-    const gaps = [...before, ...own ? [own] : []].filter(({ state }) => state === "behind");
-    if (gaps.length > 0) throw new NineError("EIO", `Not in sync, as ${gaps.map(gapText).join("; ")}`);
-    // A link has no row, and neither has a folder that was removed meanwhile.
-    const hasRow = this.#declared.values().some(({ running }) =>
-      running === known.running && running?.trouble
-    );
-    if (own && !hasRow) throw new NineError("EIO", `Not in sync, as ${gapText(own)}`);
-  }
-
   /** For `/status`, which other users may read too, so it names no file. */
   errorCount(): number {
     return [...this.#declared.values()].filter(({ running, failure }) => failure ?? running?.trouble).length;
-  }
-
-  /** Carries out a line of `/folders.ctl`. */
-  async command(line: string, call: RequestContext): Promise<void> {
-    const [verb, folder, ...rest] = splitWords(line);
-    if (verb === "add" && rest.length >= 1 && rest.length <= 3 && MODES.includes(rest[2])) {
-      const direction = rest.at(1) ?? this.#entries().find((entry) => entry.folder === folder)?.direction;
-      return await this.#add(folder, rest[0], direction, rest[2]);
-    }
-    if (verb === "name" && rest.length === 1) return await this.#noteName(folder, rest[0]);
-    if (verb === "check-thin" && rest.length === 1) {
-      return await this.#checkThin(rest[0], { endsLimit: true });
-    }
-    if (
-      (verb === "rm" || verb === "check-rm") && folder !== undefined && rest.length <= 1 &&
-      REMOVALS.includes(rest[0])
-    ) {
-      return await this.#remove(folder, rest[0], verb === "check-rm", call.signal);
-    }
-    if (folder === undefined || rest.length > 0) throw new NineError("EINVAL", `The lines are: ${USAGE}`);
-    if (verb === "retire") return await this.#retire(folder);
-    const entry = this.#entryOf(folder);
-    const running = this.#running.get(folder);
-    const edits = {
-      pause: { ...entry, paused: true },
-      resume: { ...entry, paused: undefined },
-    };
-    const orders = {
-      wait: () => running!.settled(),
-      scan: () => this.#scan({ ...running!.spec, running }, call.signal),
-      reread: () => this.#scan({ ...running!.spec, running }, call.signal, { isThorough: true }),
-      confirm: () => running!.confirm(),
-      revert: () => this.#revert(running!, entry),
-    };
-    if (!Object.hasOwn({ ...edits, ...orders }, verb)) {
-      throw new NineError("EINVAL", `The lines are: ${USAGE}`);
-    }
-    if (!entry && (!running || verb in edits)) throw notSynced(folder);
-    if (verb in edits) return await this.#edit(verb, folder, edits[verb as keyof typeof edits]);
-    if (!running) {
-      const failure = entry && this.#declared.get(nameOf(entry))?.failure;
-      throw new NineError("EBUSY", `${folder} is not running: ${failure ?? "lux9 folder resume continues"}`);
-    }
-    await orAborted(orders[verb as keyof typeof orders](), call.signal);
-  }
-
-  async #revert(running: RunningFolder, entry: FolderEntry | undefined): Promise<void> {
-    if (entry?.backup && (await running.status()).isContinuing) await this.#backups.noteReverted(entry);
-    await running.revert();
-  }
-
-  async #retire(folder: string): Promise<void> {
-    if (await this.#options.vaults.retireFolder?.(folder)) return;
-    if (this.#entryOf(folder)) {
-      throw new NineError(
-        "EBUSY",
-        `${folder} is still synced: first run lux9 folder rm ${shellWord(folder)}`,
-      );
-    }
-    throw new NineError(
-      "ENOENT",
-      `No backup has lost ${folder}: lux9 status --short names those that were lost`,
-    );
-  }
-
-  async #remove(
-    folder: string,
-    how: string | undefined,
-    isCheck: boolean,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const entry = this.#entryOf(folder);
-    const source = how === "force" ? undefined : await this.#thinSource(folder, entry?.path);
-    if (!entry && !source) throw notSynced(folder);
-    if (source && how === "forget") {
-      await this.#checkRefetchFits(source);
-      if (!isCheck) await this.#detach(source, true, signal);
-    } else if (source) {
-      try {
-        await checkTakeBack(source);
-        if (!isCheck) await this.#detach(source, false, signal);
-      } catch (thrown) {
-        throw removalRefusal(source, entry?.path, thrown);
-      }
-    }
-    if (entry && !isCheck) await this.#edit("rm", folder, undefined);
-  }
-
-  /** A whole copy fetches the contents that it has given up from peers and vaults, which must not fill its disk. */
-  async #checkRefetchFits({ volume, store, root }: ThinSource): Promise<void> {
-    const hasSource = this.#options.copyOf(volume) || this.#options.vaults.hasVault?.(volume);
-    if (!hasSource || !fetchesByItself(store.mode)) return;
-    if (await ignoreErrno(["ENOSPC"], store.thin.run("checkDetach", [root]).then(() => true))) return;
-    throw new NineError(
-      "ENOSPC",
-      `The volume ${volume} would fetch the folder's files from peers or vaults, and its disk has no room for them. ` +
-        "First sync them to a new folder with lux9 folder add NEW PATH --thin, or stop syncing with --force and delete the volume",
-    );
-  }
-
-  /** The folder is paused meanwhile, since it would free the volume's copies again. */
-  async #detach(source: ThinSource, forgets: boolean, signal: AbortSignal): Promise<void> {
-    const { folder, store, root } = source;
-    const running = this.#entryOf(folder) && this.#running.get(folder);
-    if (running) {
-      if (!forgets) await flushFolder({ ...running.spec, running }, signal);
-      await this.#edit("pause", folder, { paused: true });
-    }
-    try {
-      // A folder that was becoming ordinary may have finished.
-      if (!store.thin.roots().some(({ number }) => number === root)) return;
-      if (forgets) await forgetFiles(source, signal);
-      await store.thin.detach(root, signal);
-    } catch (thrown) {
-      if (running && this.#entryOf(folder)) await this.#edit("resume", folder, { paused: undefined });
-      throw thrown;
-    }
-  }
-
-  /** The folder's volume may get a vault only later, and by the volume's name. */
-  async #noteName(folder: string, path: string): Promise<void> {
-    const entry = this.#entryOf(folder);
-    if (entry === undefined) throw notSynced(folder);
-    const named = NAMED_PATH.safeParse({ path, folder: await fromShare(folder, realPath(folder, false)) });
-    if (!named.success) throw new NineError("EINVAL", "LINK must be an absolute path of at most 4095 bytes");
-    const volume = await volumeAt(this.#options, entry.path);
-    if (volume !== undefined) await noteNamedPath(`${this.#options.volumes.folder}/${volume}`, named.data);
-  }
-
-  /** Adds a folder, or changes the settings that `entry` has. */
-  add({ folder, path, direction, thin, backup }: FolderEntry, takesOver = false): Promise<void> {
-    if (takesOver && !this.#entryOf(folder)) this.#backups.noteTakeOver(folder);
-    return this.#add(folder, path, direction, thin ? "thin" : undefined, backup);
-  }
-
-  async #add(
-    folder: string,
-    path: string,
-    direction: string | undefined,
-    mode: string | undefined,
-    backup?: FolderEntry["backup"],
-  ): Promise<void> {
-    const entries = this.#entries();
-    const before = entries.find((entry) => entry.folder === folder);
-    if (before && before.path !== path) {
-      throw new NineError(
-        "EEXIST",
-        `${folder} is synced with ${before.path} already: lux9 folder rm ends that`,
-      );
-    }
-    const volume = direction === "receive-only" ? undefined : await volumeAt(this.#options, path);
-    if (!before) {
-      const real = await fromShare(folder, realPath(folder, false));
-      if (volume !== undefined) {
-        backup ??= (await this.#memory.formerEntry(volume, { folder, path }))?.backup ??
-          await this.#backups.inherited(volume, { folder, path });
-      }
-      this.#checkPlace({ folder, path, backup, real });
-      await fromShare(folder, checkFolder(folder, real));
-      await this.#checkPath(path);
-    }
-    const prepared = volume === undefined
-      ? undefined
-      : await this.#backups.prepare(volume, folder, before, backup);
-    if (prepared) backup = prepared.backup;
-    // The edit checks this too, but its refusal would name a line of lux9.yaml that the user has not written.
-    if (mode === "thin") await this.#checkThin(path, { endsLimit: true });
-    else if (mode) await this.checkMode({ folder, path }, entries);
-    const store = mode === "thin" ? await this.#storeAt(path) : undefined;
-    // On a disk without a free block, lux9.yaml could not be written.
-    store?.makeRoom();
-    const edit = async () => {
-      await this.#edit("add", folder, {
-        folder,
-        path,
-        direction: direction === "both" ? undefined : direction,
-        ...backup && { backup },
-        ...mode && { thin: mode === "thin" || undefined },
-      });
-      await prepared?.commit();
-    };
-    if (!store?.cache.isBounded) return await edit();
-    await this.#options.vaults.replaceLimit!((await volumeAt(this.#options, path))!, async () => {
-      await edit();
-      if (await this.#becomesThin(folder, store)) return;
-      await this.#edit("add", folder, before && { direction: before.direction, thin: before.thin });
-      throw new NineError(
-        "EAGAIN",
-        `${folder} is paused, missing or failing, so the volume keeps its cache limit: see lux9 folder ls`,
-      );
-    });
-  }
-
-  /** Waits until the volume knows a folder as thin. False if the folder cannot start. */
-  async #becomesThin(folder: string, store: VolumeStore): Promise<boolean> {
-    for (;; await pause(LOOK_MS)) {
-      if (store.thin.roots().some((root) => root.folder === folder)) return true;
-      const running = this.#running.get(folder);
-      if (running === undefined || running.trouble) return false;
-    }
-  }
-
-  /** The part of the path that exists must be a directory of a volume. */
-  async #checkPath(path: string): Promise<void> {
-    const { namespace, call } = this.#options;
-    for (let at = path;; at = at.slice(0, Math.max(at.lastIndexOf("/"), 1))) {
-      const node = await ignoreErrno(at.length > 1 ? ["ENOENT"] : [], namespace.walkPath(at, call));
-      if (node === undefined) continue;
-      if (!(namespace.server.qid(node).type & Qt.DIR)) {
-        throw new NineError("ENOTDIR", `${at} is not a directory`);
-      }
-      if (await ignoreErrno(["ENOENT"], this.#access.volumeOf(node))) return;
-      throw new NineError(
-        "EINVAL",
-        `${path} is not in a volume: choose a path below /data, or make one with lux9 volume create`,
-      );
-    }
-  }
-
-  async #edit(verb: string, folder: string, entry: object | undefined): Promise<void> {
-    this.#editing.add(folder);
-    try {
-      await this.#options.configuration.edit(
-        `folder ${verb} ${folder}`,
-        (text) => folderIn(text, folder, entry),
-      );
-    } finally {
-      this.#editing.delete(folder);
-    }
   }
 
   async stop(): Promise<void> {
@@ -699,20 +401,6 @@ export class NodeFolders {
     await Promise.all([...this.#running.values()].map((running) => running.stop()));
     await Promise.all([this.#engine, ...this.#shareRunners.values()].map((runner) => runner.close()));
   }
-}
-
-/** Fails if a call on the folder does not return in time. */
-async function fromShare<T>(folder: string, call: Promise<T>): Promise<T> {
-  const answer = await within(SHARE_MS, call.then((value) => ({ value })));
-  if (answer) return answer.value;
-  throw new NineError(
-    "ETIMEDOUT",
-    `${folder} has not answered for ${SHARE_MS / 1000} s: check its disk or network share, and try again`,
-  );
-}
-
-function notSynced(folder: string): NineError {
-  return new NineError("ENOENT", `${folder} is not synced: lux9 folder ls lists the folders that are`);
 }
 
 function nameOf({ folder, path }: FolderEntry): string {

@@ -130,7 +130,7 @@ export const folders = declareService({
       vaults,
       async add(entry: FolderEntry, takesOver?: boolean): Promise<void> {
         await starting;
-        await (await all.get()).add(entry, takesOver);
+        await (await all.get()).commands.add(entry, takesOver);
       },
       hasOneWayBackup: async (volume: string): Promise<boolean> =>
         declared.some(({ backup }) => backup) && await (await all.get()).hasOneWayBackup(volume, declared),
@@ -179,7 +179,7 @@ export const folders = declareService({
           async command(line, by) {
             checkAccess(by);
             await starting;
-            await (await all.get()).command(line, by);
+            await (await all.get()).commands.run(line, by);
           },
         },
       },

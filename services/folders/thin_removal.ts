@@ -4,6 +4,9 @@ import { shellWord } from "../../lib/text/shell_word.ts";
 import { errnoOf, ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { Volumes } from "../volumes/volumes.ts";
+import { volumeAt } from "./namespace_access.ts";
+import type { NodeFoldersOptions } from "./options.ts";
+import type { FolderEntry } from "./settings.ts";
 
 const FILES_AT_ONCE = 256;
 
@@ -15,8 +18,39 @@ export interface ThinSource {
   readonly root: number;
 }
 
+/** Warns of the thin folders that an edit of lux9.yaml removes while their volumes still read from them. */
+export async function removalWarnings(
+  options: NodeFoldersOptions,
+  next: readonly FolderEntry[],
+  declared: readonly FolderEntry[],
+): Promise<string[]> {
+  const warnings: string[] = [];
+  for (
+    const { folder, path } of declared.filter((entry) =>
+      !next.some((one) => one.folder === entry.folder && one.path === entry.path)
+    )
+  ) {
+    const source = await thinSourceOf(options, folder, path);
+    if (source === undefined) continue;
+    warnings.push(
+      `the volume ${source.volume} has its large files only in ${folder}: lux9 folder rm copies them into the volume`,
+    );
+  }
+  return warnings;
+}
+
+export async function thinSourceOf(
+  options: NodeFoldersOptions,
+  folder: string,
+  path: string | undefined,
+): Promise<ThinSource | undefined> {
+  const { volumes } = options;
+  const volume = path && await volumeAt(options, path);
+  return await findThinSource(volumes, volume ? [volume] : volumes.served(), folder);
+}
+
 /** Looks in these volumes. */
-export async function findThinSource(
+async function findThinSource(
   volumes: Volumes,
   names: readonly string[],
   folder: string,
