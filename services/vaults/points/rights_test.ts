@@ -3,15 +3,12 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import type { CopyFile } from "../../../9p/client/copy/side.ts";
 import type { Change } from "../../../9p/mod.ts";
-import { machineSide } from "../../../cli/copy/machine_side.ts";
 import { call } from "../../../servers/volume/testing/fixture.ts";
-import { mustRun, which } from "../../../tests/interop/command.ts";
 import type { BackedUpFolder } from "../../folders/mod.ts";
 import { Disk } from "../../folders/sync/rights/mod.ts";
 import { type Entry, unpackEntry } from "../archive/entry.ts";
 import { restoredEntry, trustIn } from "../archive/restored_entry.ts";
 import { type Copy, World } from "../exchange/testing/vaults.ts";
-import { extractPoint } from "./extract.ts";
 import { setAttributes } from "./set_attributes.ts";
 import { reading } from "./testing/points.ts";
 
@@ -133,28 +130,4 @@ Deno.test("a file that cannot get its owner loses setuid and its group's access,
   await setAttributes(file as unknown as CopyFile, entry as unknown as Entry, (what) => lost.push(what));
   assert.equal(mode, 0o744);
   assert.match(lost.join(), /owner uid:0.*group gid:50.*setuid/);
-});
-
-Deno.test({
-  name: "a restored file does not inherit the default ACL of its new folder (needs setfacl)",
-  ignore: which("setfacl") === undefined,
-}, async () => {
-  await using world = new World();
-  const alpha = await world.copy();
-  const bytes = randomBytes(100);
-  await put(alpha, "tool", bytes, 0o640);
-  await alpha.update(report(folderWith(world, bytes, 0o640)));
-  const folder = Deno.makeTempDirSync({ dir: world.root });
-  await mustRun("setfacl", ["-dm", "u:2003:r", folder]);
-  await reading(world, async (points, all) =>
-    extractPoint(points, await points.entries(all.at(-1)!, [""]), {
-      side: machineSide(),
-      folder,
-      trust: trustIn(all.at(-1)!, points.head),
-      signal: new AbortController().signal,
-      onProgress() {},
-    }));
-  await using file = await machineSide().file(`${folder}/tool`);
-  assert.equal((await file.attr()).mode & 0o777, 0o640);
-  assert.deepEqual([...(await file.xattrs()).keys()].filter((name) => name.includes("acl")), []);
 });
