@@ -9,7 +9,7 @@ use encoding_rs::{
     WINDOWS_1254, WINDOWS_1255, WINDOWS_1256, WINDOWS_1257, WINDOWS_1258,
 };
 use filter::{Encoding, Failure, Parameters};
-use oem_cp::code_table::DECODING_TABLE_CP_MAP;
+use legacy::Page;
 
 /// The code pages of DOS that the detector does not know, each with the encoding of Windows that has the same letters.
 /// 850 has those of 437 in the same places.
@@ -29,12 +29,6 @@ const DOS_PAGES: [(u16, &encoding_rs::Encoding); 8] = [
 const KNOWN_PAGES: [&encoding_rs::Encoding; 7] =
     [IBM866, GBK, SHIFT_JIS, EUC_KR, BIG5, WINDOWS_874, WINDOWS_1258];
 
-#[derive(Clone, Copy)]
-enum Page {
-    Dos(u16),
-    Named(&'static encoding_rs::Encoding),
-}
-
 pub struct Names {
     /// By the parameter `encoding`.
     given: Option<Page>,
@@ -49,18 +43,16 @@ pub struct Names {
 impl Names {
     pub fn new(parameters: &Parameters, may_be_dos: bool) -> Result<Self, Failure> {
         let label = parameters.text("encoding").unwrap_or("auto").to_ascii_lowercase();
-        let dos = label.trim_start_matches("cp").trim_start_matches("ibm").parse().ok();
-        let given = match dos.filter(|number| DECODING_TABLE_CP_MAP.contains_key(number)) {
-            _ if label == "auto" => None,
-            Some(number) => Some(Page::Dos(number)),
-            _ => match Encoding::given(parameters) {
-                Ok(Encoding::Named(encoding)) => Some(Page::Named(encoding)),
-                _ => {
-                    return Err(Failure::parameters(format!(
-                        "Parameter encoding is auto, or a name like cp437, shift_jis, gbk, euc-kr or cp866, not {label:?}"
-                    )));
-                }
-            },
+        let given = match Page::dos(&label).map(Encoding::Dos).map_or_else(|| Encoding::given(parameters), Ok)
+        {
+            Ok(Encoding::Auto) => None,
+            Ok(Encoding::Dos(page)) => Some(page),
+            Ok(Encoding::Named(encoding)) => Some(Page::Named(encoding)),
+            _ => {
+                return Err(Failure::parameters(format!(
+                    "Parameter encoding is auto, or a name like cp437, shift_jis, gbk, euc-kr or cp866, not {label:?}"
+                )));
+            }
         };
         Ok(Self { given, may_be_dos, evidence: Vec::new(), detected: Cell::new(None) })
     }
@@ -81,20 +73,13 @@ impl Names {
     pub fn decode<'a>(&self, name: &'a [u8]) -> Cow<'a, str> {
         match str::from_utf8(name) {
             Ok(text) if self.given.is_none() || text.is_ascii() => text.into(),
-            _ => match self.page() {
-                Page::Named(encoding) => encoding.decode_without_bom_handling(name).0,
-                Page::Dos(number) => from_dos(name, number).into(),
-            },
+            _ => self.page().read(name).into(),
         }
     }
 
     /// Tells the user what was detected.
     pub fn note(&self) {
-        let name = match self.detected.get() {
-            None => return,
-            Some(Page::Dos(number)) => format!("CP{number}"),
-            Some(Page::Named(encoding)) => encoding.name().into(),
-        };
+        let Some(name) = self.detected.get().map(Page::name) else { return };
         eprintln!("Names that are not UTF-8 were read as {name}; encoding=NAME chooses another encoding");
     }
 
@@ -109,11 +94,11 @@ impl Names {
     /// The detector scores the names under each code page that Windows writes into zip archives, and the best one wins.
     fn detect(&self) -> Page {
         if !self.may_be_dos {
-            let found = legacy::detect(&self.evidence);
+            let found = legacy::detect(&self.evidence, false);
             return Page::Named(found.unwrap_or_else(|doubt| legacy::fail("Some names are", &doubt)));
         }
         let dos = DOS_PAGES.iter().map(|(number, twin)| {
-            let text = from_dos(&self.evidence, *number);
+            let text = Page::Dos(*number).read(&self.evidence);
             let (bytes, _, has_other_letters) = twin.encode(&text);
             // Under a wrong code page, some letters become signs.
             let has_signs =
@@ -132,8 +117,4 @@ fn score(bytes: &[u8], encoding: &'static encoding_rs::Encoding) -> Option<i64> 
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(bytes, true);
     detector.find_score(encoding)
-}
-
-fn from_dos(bytes: &[u8], number: u16) -> String {
-    DECODING_TABLE_CP_MAP[&number].decode_string_lossy(bytes)
 }

@@ -1,6 +1,7 @@
 //! Which encoding a file has, by its first bytes or by the parameter `encoding`.
 
 use encoding_rs::{UTF_8, UTF_16BE, UTF_16LE};
+use legacy::Page;
 
 use crate::{Failure, Parameters};
 
@@ -14,6 +15,8 @@ pub enum Encoding {
     /// Nothing is sniffed or decoded.
     Bytes,
     Named(&'static encoding_rs::Encoding),
+    /// A code page of DOS, such as that of Excel's "CSV (MS-DOS)".
+    Dos(Page),
     /// The Encoding Standard leaves it out, but PowerShell and iconv write it.
     Utf32 {
         big_endian: bool,
@@ -21,7 +24,7 @@ pub enum Encoding {
 }
 
 impl Encoding {
-    /// The parameter `encoding`: auto, bytes, or a label of <https://encoding.spec.whatwg.org/#names-and-labels>.
+    /// The parameter `encoding`: auto, bytes, a code page of DOS, or a label of <https://encoding.spec.whatwg.org/#names-and-labels>.
     pub fn given(parameters: &Parameters) -> Result<Self, Failure> {
         let written = parameters.text("encoding").unwrap_or("auto");
         let lower = written.trim().to_ascii_lowercase();
@@ -39,9 +42,10 @@ impl Encoding {
             "cp932" => "shift_jis",
             _ => &lower,
         };
-        encoding_rs::Encoding::for_label_no_replacement(label.as_bytes()).map(Self::Named).ok_or_else(|| {
+        let named = encoding_rs::Encoding::for_label_no_replacement(label.as_bytes()).map(Self::Named);
+        named.or_else(|| Page::dos(label).map(Self::Dos)).ok_or_else(|| {
             Failure::parameters(format!(
-                "Parameter encoding is auto, bytes, or a name like utf-8, utf-16le, windows-1250, macintosh or shift_jis, not {written:?}"
+                "Parameter encoding is auto, bytes, or a name like utf-8, utf-16le, windows-1250, cp850, macintosh or shift_jis, not {written:?}"
             ))
         })
     }

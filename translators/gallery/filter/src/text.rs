@@ -4,7 +4,7 @@ use std::io::{self, BufRead, Read};
 use std::ops::Range;
 
 use encoding_rs::{Decoder, UTF_8};
-use legacy::{Evidence, Legacy};
+use legacy::{Evidence, Legacy, Page};
 use memchr::{memchr, memrchr2};
 
 use crate::encoding::{Encoding, container, is_binary, unmarked_utf16};
@@ -37,6 +37,7 @@ enum Decoding {
     Utf8,
     Detected(Legacy),
     Named(Decoder),
+    Dos(Page),
     Utf32 {
         big_endian: bool,
     },
@@ -155,6 +156,7 @@ impl<R: Read> Text<R> {
         }
         let decoding = match encoding {
             Encoding::Named(encoding) => named(encoding),
+            Encoding::Dos(page) => Decoding::Dos(page),
             Encoding::Utf32 { big_endian } => Decoding::Utf32 { big_endian },
             Encoding::Auto if let Some(encoding) = unmarked_utf16(bytes) => {
                 eprintln!("{label}The input has no byte order mark and was read as {}", encoding.name());
@@ -215,6 +217,10 @@ impl<R: Read> Text<R> {
             }
             Decoding::Named(decoder) => decode_named(decoder, bytes, self.file.is_ended, into)
                 .then(|| replaced(decoder.encoding().name())),
+            Decoding::Dos(page) => {
+                into.extend_from_slice(page.read(bytes).as_bytes());
+                None
+            }
             Decoding::Utf32 { big_endian } => {
                 decode_utf32(bytes, *big_endian, into).then(|| replaced("UTF-32"))
             }
