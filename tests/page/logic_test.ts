@@ -7,7 +7,7 @@ import * as fc from "fast-check";
 import { diffLines } from "../../faces/page/app/base/diff.ts";
 import { labelled } from "../../faces/page/app/base/names.ts";
 import { recipeText, stageText } from "../../faces/page/app/base/pipeline.ts";
-import { decode } from "../../faces/page/app/base/text.ts";
+import { canMerge, decode } from "../../faces/page/app/base/text.ts";
 import { sorted } from "../../faces/page/app/folder/order.ts";
 import { conflictPath } from "../../faces/page/app/offline/conflict_path.ts";
 import type { Outcome } from "../../faces/page/app/offline/jobs.ts";
@@ -71,6 +71,11 @@ Deno.test("decode: a text is editable only where saving keeps its bytes", () => 
   assert.equal(decode(Buffer.from("Kö").subarray(0, 2), true)!.text, "K");
   assert.ok(decode(Buffer.from(`name\0${",value".repeat(20)}`)));
   assert.equal(decode(new Uint8Array(64)), undefined);
+});
+
+Deno.test("canMerge: not a text whose encoding is a guess", () => {
+  const encodings = ["utf8", "utf16le", "latin1"] as const;
+  assert.deepEqual(encodings.map((one) => canMerge(decode(Buffer.from("Köln\n", one)))), [true, true, false]);
 });
 
 Deno.test("sorted: folders come first, and equal entries go by name", () => {

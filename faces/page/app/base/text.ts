@@ -31,6 +31,11 @@ export function decode(bytes: Uint8Array, isCut = false): Decoded | undefined {
   return { text, note, encode: !wide && !note && !isCut && encode(text) === raw ? encode : undefined };
 }
 
+/** Whether a version's text may go into a merge. Saving a guess at its encoding could garble it. */
+export function canMerge(decoded: Decoded | undefined): boolean {
+  return decoded !== undefined && decoded.note === undefined;
+}
+
 function utf16Of(bytes: Uint8Array): string | undefined {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return "utf-16le";
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return "utf-16be";

@@ -2,6 +2,7 @@ import { find, hasStatus, write } from "../base/api.ts";
 import { mergeEdits } from "../base/merge.ts";
 import { div, h } from "../base/dom.ts";
 import { join, nameOf, parentOf } from "../base/paths.ts";
+import { canMerge } from "../base/text.ts";
 import { readVersion, textComparison, type Version } from "../parts/comparison.ts";
 import { choose } from "../parts/dialog.ts";
 import { reportChange } from "../parts/report_change.ts";
@@ -110,7 +111,7 @@ export function editor(
     }
     const other = theirs?.decoded?.text;
     await ask(`Somebody ${theirs ? "changed" : "moved or removed"} this file`, NOT_SAVED, {
-      ...other !== undefined && { "Merge by hand": () => adopt(theirs!, mergeWith(theirs!).text) },
+      ...canMerge(theirs?.decoded) && { "Merge by hand": () => adopt(theirs!, mergeWith(theirs!).text) },
       "Save mine anyway": async () => await store(theirs?.etag) || await settle(await readVersion(path)),
     }, other);
   }

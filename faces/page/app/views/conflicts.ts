@@ -7,6 +7,7 @@ import { readOverview } from "../base/overview.ts";
 import { join, link, nameOf, parentOf } from "../base/paths.ts";
 import type { View } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
+import { canMerge } from "../base/text.ts";
 import { comparison, readVersion } from "../parts/comparison.ts";
 import { button, empty, failure, heading, linkButton, note } from "../parts/controls.ts";
 import { askName } from "../parts/dialog.ts";
@@ -167,7 +168,7 @@ async function sideBySide(
     button("Keep current", () => keep("current"), "primary"),
     button("Keep other", () => keep("other"), "primary"),
     keepBoth,
-    current?.decoded?.encode && other?.decoded && button("Merge by hand", merge),
+    current?.decoded?.encode && canMerge(other?.decoded) && button("Merge by hand", merge),
   );
   fill(below, choices);
   return [
