@@ -84,6 +84,6 @@ export const SIDE_DOORS: readonly string[] = `
   servers/volume/history/moments.ts state/store/absent_rows.ts translators/manifest/manifest.ts
   state/external/leaves.ts state/store/thin_rows.ts state/store/unfinished_copies.ts state/store/growing_mark.ts
   translators/compute/key.ts translators/compute/runs/labels.ts translators/compute/runs/without_node.ts
-  translators/compute/runs/module_failure.ts translators/compute/runs/needs_seed.ts
+  translators/compute/runs/module_failure.ts translators/compute/runs/needs_seed.ts translators/engine/guest/legacy_text.ts
  `
   .trim().split(/\s+/);

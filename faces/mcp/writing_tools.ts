@@ -6,6 +6,7 @@ import { NineError } from "../../os/mod.ts";
 import { canEncode, encode, placesOf, replaced, textOf } from "../../lib/text/saved_text.ts";
 import { FilePath, json, type Tool, tool, TreePath } from "./tool.ts";
 import { isSameTag } from "../client/files/mod.ts";
+import { refuseMisreadText } from "./misread_text.ts";
 import { RESTORE_TOOL } from "./history_tools.ts";
 
 export const WRITING_TOOLS: readonly Tool[] = [
@@ -28,7 +29,10 @@ export const WRITING_TOOLS: readonly Tool[] = [
         if (etag !== undefined && !isSameTag(etag, info?.etag) && !isSameTag(`"${etag}"`, info?.etag)) {
           throw new NineError("ESTALE", `${path} has changed since you read it: read it again`);
         }
-        return encoding === "base64" ? fromBase64(content) : inFormOf(encoding ? undefined : bytes, content);
+        if (encoding === "base64") return fromBase64(content);
+        const changed = inFormOf(encoding ? undefined : bytes, content);
+        refuseMisreadText(path, bytes, changed);
+        return changed;
       });
       return [json({ path, size: written.size, etag: written.etag })];
     },
@@ -65,7 +69,9 @@ function replaceOnce({ path, bytes }: Found, old: string, replacement: string): 
     throw new NineError("EINVAL", `${path} does not have that passage: read it again, and mind the spaces`);
   }
   if (other) throw new NineError("EINVAL", `${path} has that passage more than once: give a longer one`);
-  return replaced(text, place, replacement);
+  const changed = replaced(text, place, replacement);
+  refuseMisreadText(path, bytes, changed);
+  return changed;
 }
 
 /** `read` gives all text as UTF-8, so writing it back must not change the file's encoding where that has the characters. */

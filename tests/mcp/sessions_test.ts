@@ -63,6 +63,23 @@ Deno.test("MCP", async (t) => {
     await assert.rejects(call("write", { path: "/data/folder/", content: "" }), /slash/);
   });
 
+  await t.step("a text that only passes for windows-1252 is not saved as it was misread", async () => {
+    const { call } = await startSession(rig);
+    const path = "/data/legacy.txt";
+    await tree.writeFile(path, Buffer.from("a \xcc\xee\xf1\xea\xe2\xe0\n", "latin1"));
+    const [misread] = await call("read", { path });
+    for (const encoding of [undefined, "utf-8"]) {
+      await assert.rejects(call("write", { path, content: `${misread}Тула`, encoding }), /windows-1251/);
+    }
+    await assert.rejects(call("edit", { path, old: "a", new: "café" }), /windows-1251/);
+    await call("edit", { path, old: "a", new: "b" });
+    await call("write", { path, content: "Москва" });
+    await tree.writeFile(path, Buffer.from("Köln", "latin1"));
+    await call("edit", { path, old: "Köln", new: "Köln, Jülich" });
+    await call("write", { path, content: "Köln → Jülich" });
+    assert.equal(await text("legacy.txt"), "Köln → Jülich");
+  });
+
   await t.step("undo takes back only the session's changes, also after a crash", async () => {
     for (const name of ["edited", "removed", "later", "between", "other"]) {
       await tree.writeFile(`/data/${name}`, "old", 0o640);

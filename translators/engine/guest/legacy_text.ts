@@ -1,6 +1,6 @@
 /**
- * Decodes text that is not UTF-8 for Python scripts. It borrows the detector in the module `js`, so that all translators read a file alike.
- * The script asks by the import that reads packed files, since a node of 0.6.0 could not run an interpreter with a further import.
+ * Decodes text that is not UTF-8 for Python scripts, and names its encoding for MCP. It borrows the detector in the module `js`, so that all read a file alike.
+ * The script asks by the import that reads packed files, since a node of 0.7.0 has no other, and could not run an interpreter that needs one.
  */
 import { NineError, PROGRAM_ROOT } from "../../../os/mod.ts";
 
@@ -20,6 +20,15 @@ export function decodeLegacy(path: string): Uint8Array {
   const [sample, bytes] = path.slice(DECODE_PATH.length).split(" ", 2).map((text) =>
     Uint8Array.fromBase64(text)
   );
+  return decode(sample, bytes);
+}
+
+/** The name of the encoding of a text that is not UTF-8. EILSEQ if it is in doubt. */
+export function detectLegacy(text: Uint8Array): string {
+  return new TextDecoder().decode(decode(text, new Uint8Array(1))).split("\n")[0];
+}
+
+function decode(sample: Uint8Array, bytes: Uint8Array): Uint8Array {
   js ??= new WebAssembly.Module(Deno.readFileSync(`${PROGRAM_ROOT}/translators/gallery/js/module.wasm`));
   const imports: Record<string, Record<string, (...args: number[]) => number>> = {};
   for (const { module, name } of WebAssembly.Module.imports(js)) {

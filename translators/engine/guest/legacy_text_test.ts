@@ -7,5 +7,5 @@ function decode(latin1: string): string {
 
 Deno.test("decodeLegacy gives a Python script the detector's text, or its doubt", () => {
   equal(decode("Köln\n"), "windows-1252\nKöln\n");
-  throws(() => decode("£5\n"), /in doubt.*"£5"/);
+  throws(() => decode("¥5\n"), /in doubt.*"¥5"/);
 });
