@@ -1,4 +1,4 @@
-import { pathOf, type RequestContext, type User } from "../9p/mod.ts";
+import { namesOf, pathOf, type Qid, type RequestContext, type User } from "../9p/mod.ts";
 import { isWithin, NineError } from "../os/mod.ts";
 import { type Location, locationOf } from "./aliases.ts";
 import type { Use } from "./borrow_gate.ts";
@@ -19,6 +19,8 @@ export interface PathLock {
 }
 
 export interface PathLocksOptions {
+  /** The node's own, with which it looks up the locked files. */
+  readonly call: RequestContext;
   /** No lock holds for these paths, so that the owner can always command the node. */
   isControl(names: readonly string[]): boolean;
   onBroken(token: string): void;
@@ -30,6 +32,8 @@ interface Held extends PathLock {
   readonly token: string;
   /** The value of `#lastNumber` from when it was taken. */
   readonly number: number;
+  /** The file that had the path when the lock was last set. Its hard links are locked with it. */
+  readonly file?: { readonly store: unknown; readonly id: Qid["path"] };
 }
 
 /**
@@ -39,6 +43,7 @@ interface Held extends PathLock {
 export class PathLocks {
   readonly #byToken = new Map<string, Held>();
   readonly #byPath = new Map<string, Set<Held>>();
+  readonly #byFile = new Map<Qid["path"], Set<Held>>();
   /** The newest lock's number at the time that each file was opened. */
   readonly #opened = new WeakMap<object, number>();
   #lastNumber = 0;
@@ -48,19 +53,36 @@ export class PathLocks {
   /** Adds or renews a lock. Resolves when the changes have ended that it would have refused. */
   async set(token: string, lock: PathLock): Promise<void> {
     const before = this.#byToken.get(token);
-    this.delete(token);
-    const held = { ...lock, token, number: before?.number ?? ++this.#lastNumber };
-    this.#byToken.set(token, held);
-    this.#byPath.getOrInsertComputed(held.path, () => new Set()).add(held);
-    const { gate } = this.namespace;
-    gate.locks = this;
+    const byPath = { ...lock, token, number: before?.number ?? ++this.#lastNumber, file: before?.file };
+    this.#enter(byPath);
+    const held = { ...byPath, file: await this.#fileAt(lock.path) };
+    // It may have been released or set again meanwhile.
+    if (this.#byToken.get(token) !== byPath) return;
+    this.#enter(held);
     if (before) return;
+    const { gate } = this.namespace;
     const isCovered = ({ file, places = [] }: Use) =>
       [...file ? [file] : [], ...places].some((place) =>
         this.#blocking(place, place !== file).includes(held)
       );
     // Each change's own caller gets its error.
     await Promise.allSettled(Array.from(gate.changes, ([change, use]) => isCovered(use) && change));
+  }
+
+  #enter(held: Held): void {
+    this.delete(held.token);
+    this.#byToken.set(held.token, held);
+    this.#byPath.getOrInsertComputed(held.path, () => new Set()).add(held);
+    if (held.file) this.#byFile.getOrInsertComputed(held.file.id, () => new Set()).add(held);
+    this.namespace.gate.locks = this;
+  }
+
+  async #fileAt(path: string): Promise<Held["file"]> {
+    // A name without a file can be locked too, and a file that cannot be reached stays locked by its path.
+    const found = await this.namespace.backingAt(path, this.options.call).catch(() => undefined);
+    if (!found) return undefined;
+    const { mount, inner } = found;
+    return { store: locationOf(mount, inner).store, id: mount.server.qid(inner).path };
   }
 
   delete(token: string): void {
@@ -70,6 +92,11 @@ export class PathLocks {
     const atPath = this.#byPath.get(held.path)!;
     atPath.delete(held);
     if (atPath.size === 0) this.#byPath.delete(held.path);
+    if (held.file) {
+      const ofFile = this.#byFile.get(held.file.id)!;
+      ofFile.delete(held);
+      if (ofFile.size === 0) this.#byFile.delete(held.file.id);
+    }
     if (this.#byToken.size === 0) this.namespace.gate.locks = undefined;
   }
 
@@ -91,7 +118,7 @@ export class PathLocks {
     const locks = this.#blocking(file, false);
     const lock = locks.find(({ number }) => number <= newest);
     if (lock) throw refusal(lock, user, "The file is");
-    for (const { token } of locks) {
+    for (const { token } of new Set(locks)) {
       this.delete(token);
       this.options.onBroken(token);
     }
@@ -122,8 +149,17 @@ export class PathLocks {
       if (!isOfName) continue;
       for (const lock of this.#byToken.values()) if (isWithin(lock.path, path)) locks.push(lock);
     }
+    if (!isOfName && "mount" in place) locks.push(...this.#onFile(place));
     const now = Date.now();
     return locks.filter(({ expires }) => expires > now);
+  }
+
+  /** The locks on the file by any of its names. */
+  #onFile({ mount, inner }: Backing): Held[] {
+    const candidates = [...this.#byFile.get(mount.server.qid(inner).path) ?? []];
+    return candidates.filter(({ file, path }) =>
+      file!.store === locationOf(mount, inner).store && !this.options.isControl(namesOf(path))
+    );
   }
 
   #pathsOf(place: Place): (readonly string[])[] {

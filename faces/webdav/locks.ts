@@ -70,6 +70,10 @@ export class Locks {
 
   /** Takes the 9P lock for an exclusive lock on a regular file. False if somebody else has it. */
   async lockFile({ token, exclusive }: Lock, tree: Tree): Promise<boolean> {
+    const held = this.#held.get(token);
+    if (!held) return true;
+    // A save may have put a new file at the path, which the tree must learn of.
+    await this.#hold(held.lock);
     return !exclusive || (await this.#held.get(token)?.fileLock.take(tree) ?? true);
   }
 

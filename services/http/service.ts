@@ -47,6 +47,7 @@ export const http = declareService({
     node.namespace.markSources(async (path, isDirectory) => (await marks.get()).at(path, isDirectory));
     const locks = new AtFirstUse(async () =>
       new (await loadPathLocks()).PathLocks(node.namespace, {
+        call: node.call,
         // Below /n are other nodes' trees, which have the same names at their tops.
         isControl: (names) => node.paths.isControl(names[names[0] === "n" ? 2 : 0] ?? ""),
         onBroken: (token) => running?.breakLock(token),

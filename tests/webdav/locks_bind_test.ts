@@ -81,6 +81,12 @@ Deno.test("a WebDAV lock binds other clients", async (t) => {
     await write("/ctl", "snapshot restore data early before other");
   });
 
+  await t.step("a hard link is no way round the lock, also after the holder's save", async () => {
+    await client.link("/data/work/plan", "/data/twin");
+    await assert.rejects(write("/data/twin", "lost"), REFUSED);
+    await client.remove("/data/twin");
+  });
+
   await t.step("a stored lock binds before any WebDAV request has come", async () => {
     await node.apply("mounts: [{at: /data, volume: data}]");
     await write("/data/work/plan", "free without a listener");
