@@ -2,6 +2,7 @@ import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { reasonOf } from "../../os/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
+import { encryptionOf } from "./encryption_of.ts";
 import {
   directoryIdOf,
   isSameFolder,
@@ -39,7 +40,9 @@ export class FolderMemory {
       const before = await knownFolders(this.#directoryOf(volume));
       const own = before.find((one) => isEntry(one.entry, entry) && !one.removed);
       const id = own?.id !== undefined && !isSynced ? own.id : await directoryIdOf(folder) ?? own?.id;
-      const known = { entry, ...id && { id } };
+      // An encrypted folder looks plain while it is locked.
+      const isEncrypted = own?.isEncrypted || encryptionOf(folder) === "encrypted";
+      const known = { entry, ...id && { id }, ...isEncrypted && { isEncrypted } };
       if (isDeepStrictEqual(own, known)) return;
       const others = before.filter((one) => !isEntry(one.entry, entry));
       await writeKnownFolders(this.#directoryOf(volume), [known, ...others]);

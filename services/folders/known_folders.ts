@@ -16,6 +16,8 @@ const KNOWN_FOLDERS = z.lazy(() =>
     entry: FOLDER_ENTRY,
     /** See `directoryIdOf`. */
     id: z.string().optional(),
+    /** It was encrypted while it was synced, so the user has accepted a plain copy, if that is needed. */
+    isEncrypted: z.boolean().optional(),
     /** When it left lux9.yaml, and the last operation of the volume then. */
     removed: z.object({ ms: z.number(), operation: z.number() }).optional(),
   }))

@@ -8,7 +8,7 @@ const RESTORED_FILE = "restored";
 
 /**
  * Whether the folder needs consent to be copied into the volume with this directory, which need not exist yet. A folder whose files
- * are there already needs none: one that the volume has had, or one that gets a restored path. `hasPath` says if its path exists.
+ * are there already needs none: one that the volume has had while it was encrypted, or one that gets a restored path. `hasPath` says if its path exists.
  */
 export async function makesPlainCopy(
   folder: string,
@@ -17,10 +17,13 @@ export async function makesPlainCopy(
 ): Promise<boolean> {
   if (encryptionOf(folder) !== "encrypted" || encryptionOf(volumeFolder) !== "plain") return false;
   const id = await directoryIdOf(folder);
-  if ((await knownFolders(volumeFolder)).some((one) => isSameFolder(one, folder, id))) return false;
+  const known = await knownFolders(volumeFolder);
+  if (known.some((one) => one.isEncrypted && isSameFolder(one, folder, id))) return false;
+  // The user has encrypted the folder since, and kept its path.
+  if (known.some(({ entry }) => entry.folder === folder)) return true;
   // 0.7.0 marked only the restored volumes of backup folders.
   const isRestored = isPresent(`${volumeFolder}/${RESTORED_FILE}`) ||
-    await isFormerBackupOf(volumeFolder, folder);
+    await isFormerBackupOf(volumeFolder, "");
   return !isRestored || !await hasPath();
 }
 

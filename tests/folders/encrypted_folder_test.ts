@@ -65,4 +65,13 @@ Deno.test({ name: NAME, ignore: !skipUnless(NAME, GOCRYPTFS) }, async () => {
   await setUpFolder(inScript, client, d, { wait: true, path: "/vol/back" });
   await orderFolder(client, ["rm", a]);
   await setUpFolder(inScript, client, a, { wait: true });
+
+  // A folder that was plain when it was removed has no consent for what its path has now.
+  const later = `${top}/later`;
+  Deno.mkdirSync(later);
+  await setUpFolder(inScript, client, later, { wait: true, path: "/data/later" });
+  await orderFolder(client, ["rm", later]);
+  await mustRun("mount", ["--bind", c, later]);
+  stack.defer(async () => void await mustRun("umount", ["--lazy", later]));
+  await assert.rejects(setUpFolder(inScript, client, later, { wait: true, path: "/data/later" }), refusal);
 });
