@@ -42,7 +42,7 @@ const TEXTS: Record<PointGap["kind"], string> = {
   held: "Changes that were waiting for a confirmation",
   unfinished:
     "Possibly missing or outdated, since they were still being written or copied, or their folder was paused or missing",
-  skipped: "Left out, such as other mounted file systems",
+  skipped: "Left out, such as other mounted file systems and unsynced directories",
   special: "Devices, fifos and sockets, which are not backed up",
 };
 
