@@ -43,11 +43,13 @@ async function checkBucket(release: UsedRelease): Promise<void> {
     assert.match(await lux9("vault", "check", "photos", downloaded, ...key), /can be restored/);
     const s3 = await upload(`${folder}/usb`, server.endpoint);
     assert.match(await lux9("vault", "restore", "data", BUCKET, "--as", "uploaded", ...key), /restored at/);
-    // It exits with 1, as the synced folder is not where the release had it.
+    // Both commands exit with 1, as the synced folder is not where the release had it.
     const { err } = await tryLux9("--home", node.home, "vault", "add", "data", BUCKET);
     assert.match(err, /If it has moved/);
     assert.doesNotMatch((await s3.list("", new AbortController().signal)).join(" "), /\.head/);
-    assert.match(await lux9("vault", "check", "data", BUCKET, ...key), /can be restored/);
+    const checked = await tryLux9("--home", node.home, "vault", "check", "data", BUCKET, ...key);
+    assert.match(checked.out, /is intact, but is not the whole backup/);
+    assert.match(checked.err, /plans is missing/);
   });
 }
 
