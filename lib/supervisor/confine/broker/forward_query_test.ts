@@ -7,6 +7,7 @@ import dns from "dns-packet";
 import { duplexPair } from "../../../io/duplex_pair.ts";
 import { byStream } from "./dns_channels.ts";
 import { forwardQuery } from "./forward_query.ts";
+import { resolverOptions } from "./machine_hosts.ts";
 import { serveNames } from "./name_service.ts";
 
 const MANY = Array.from({ length: 40 }, (_, i) => `192.0.2.${i}`);
@@ -48,7 +49,7 @@ Deno.test("a server's lookups behave like a real resolver's", async (t) => {
       isLocal: () => false,
       addresses: (name) =>
         name === "many.short" ? Promise.resolve(MANY) : Promise.reject({ code: "ENOTFOUND" }),
-      forward: (query, needsWhole) => forwardQuery(query, [server], needsWhole),
+      forward: (query, needsWhole, signal) => forwardQuery(query, [server], needsWhole, signal),
       found: (name, addresses) => found.push(...addresses.map((address) => `${name} ${address}`)),
     },
   );
@@ -94,4 +95,35 @@ Deno.test("a server's lookups behave like a real resolver's", async (t) => {
   });
   ours.close();
   await served;
+});
+
+Deno.test("a question that its client has given up is not asked again, and gets no made-up reply", async () => {
+  await using silent = createSocket("udp4").bind(0, "127.0.0.1");
+  await once(silent, "listening");
+  const server = { hostname: "127.0.0.1", port: silent.address().port };
+  let asked = 0;
+  silent.on("message", () => asked++);
+  const reads = [() => queryOf(1, "dead.test"), () => once(silent, "message").then(() => undefined)];
+  const replies = [];
+  await serveNames(
+    {
+      isStream: false,
+      read: async () => await reads.shift()(),
+      write: (reply) => replies.push(reply),
+      close() {},
+    },
+    {
+      isLocal: () => false,
+      forward: (query, _, signal) => forwardQuery(query, [server, server], false, signal),
+    },
+  );
+  assert.deepEqual([asked, replies], [1, []]);
+});
+
+Deno.test("the options of resolv.conf count, within its bounds", () => {
+  assert.deepEqual(resolverOptions("# options timeout:9\n"), { ndots: 1, timeoutMs: 5000, attempts: 2 });
+  assert.deepEqual(
+    resolverOptions("options timeout:1 attempts:99\noptions ndots:0"),
+    { ndots: 0, timeoutMs: 1000, attempts: 5 },
+  );
 });

@@ -26,11 +26,25 @@ export function addressesOf(name: string): Promise<string[]> {
  * dots than `ndots` of resolv.conf(5), in the search domains. The name has only letters, digits, `_`, `-` and dots.
  */
 export function isLocalName(name: string): boolean {
-  const [, ndots = "1"] = /^options[ \t].*\bndots:(\d+)/m.exec(textOf("/etc/resolv.conf")) ?? [];
-  if (name.split(".").length <= Number(ndots) || /\.local(host)?$/i.test(name)) return true;
+  if (name.split(".").length <= resolverOptions().ndots || /\.local(host)?$/i.test(name)) return true;
   return new RegExp(`^[^#\\n]*[ \\t]${name.replaceAll(".", "\\.")}(?![^\\s#])`, "im").test(
     textOf("/etc/hosts"),
   );
+}
+
+/** The options of resolv.conf(5), with its defaults and bounds. */
+export function resolverOptions(
+  text = textOf("/etc/resolv.conf"),
+): { ndots: number; timeoutMs: number; attempts: number } {
+  const option = (name: string, usual: number, least: number, most: number): number => {
+    const [, value = usual] = new RegExp(`^options[ \\t].*\\b${name}:(\\d+)`, "m").exec(text) ?? [];
+    return Math.min(Math.max(Number(value), least), most);
+  };
+  return {
+    ndots: option("ndots", 1, 0, 15),
+    timeoutMs: 1000 * option("timeout", 5, 1, 30),
+    attempts: option("attempts", 2, 1, 5),
+  };
 }
 
 function textOf(path: string): string {

@@ -17,7 +17,11 @@ export interface Resolver {
   /** The addresses of a host, as this machine's resolver finds them. Throws ENOTFOUND if it has none. */
   addresses(name: string): Promise<string[]>;
   /** A name server's reply. `needsWhole`: the client cannot ask again for a truncated one. */
-  forward(query: Buffer, needsWhole: boolean): Promise<Buffer | "silent" | "unreachable">;
+  forward(
+    query: Buffer,
+    needsWhole: boolean,
+    signal: AbortSignal,
+  ): Promise<Buffer | "silent" | "unreachable">;
   /** Called with the addresses in a name server's reply, before the server gets them. */
   found(name: string, addresses: string[]): void;
 }
@@ -30,15 +34,16 @@ export async function serveNames(channel: DnsChannel, resolver: Resolver): Promi
   const messages = await loadMessages();
   const writes = new Serial();
   const open = new Set<Promise<void>>();
+  const abandoned = new AbortController();
   try {
     for (let query; (query = await channel.read()) !== undefined;) {
       const question = messages.questionOf(query);
       if (question === undefined) return;
       const bytesMax = channel.isStream ? Infinity : question.datagramBytesMax;
       const giveBack = await questions.take();
-      const sending = answer(messages, question, resolver, channel.isStream)
-        .then((reply) => reply.length > bytesMax ? messages.truncatedReplyTo(question) : reply)
-        .then((reply) => writes.run(() => channel.write(reply)))
+      const sending = answer(messages, question, resolver, channel.isStream, abandoned.signal)
+        .then((reply) => reply && reply.length > bytesMax ? messages.truncatedReplyTo(question) : reply)
+        .then((reply) => reply && writes.run(() => channel.write(reply)))
         .catch(() => {/* The server has closed the connection before its answer. */})
         .finally(() => {
           open.delete(sending);
@@ -49,22 +54,27 @@ export async function serveNames(channel: DnsChannel, resolver: Resolver): Promi
   } catch {
     // The server has sent a damaged query, or broken the connection.
   } finally {
+    // A client closes its socket when it gives up, and asks again through a new one. Only a stream can be half closed.
+    if (!channel.isStream) abandoned.abort();
     await Promise.all(open);
     channel.close();
   }
 }
 
+/** Undefined if the name servers are silent, so that the client sees its own time limit pass. */
 async function answer(
   { addressesIn, codeOf, RCODE, replyTo }: typeof Messages,
   question: Messages.DnsQuestion,
   resolver: Resolver,
   needsWhole: boolean,
-): Promise<Buffer> {
+  signal: AbortSignal,
+): Promise<Buffer | undefined> {
   const { query, hostName } = question;
   const isLocal = hostName !== undefined && resolver.isLocal(hostName);
-  const forwarded = isLocal ? "unreachable" : await resolver.forward(query, needsWhole);
-  const reply = typeof forwarded === "string" ? undefined : forwarded;
-  if (hostName === undefined || forwarded === "silent") return reply ?? replyTo(question, RCODE.SERVFAIL);
+  const forwarded = isLocal ? "unreachable" : await resolver.forward(query, needsWhole, signal);
+  if (forwarded === "silent") return undefined;
+  const reply = forwarded === "unreachable" ? undefined : forwarded;
+  if (hostName === undefined) return reply ?? replyTo(question, RCODE.SERVFAIL);
   if (reply && codeOf(reply) !== RCODE.NXDOMAIN) {
     resolver.found(hostName, addressesIn(reply));
     return reply;

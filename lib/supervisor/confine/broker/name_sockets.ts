@@ -144,7 +144,8 @@ export class NameSockets {
       {
         ...this.hosts,
         isLocal: isLocalName,
-        forward: (query, needsWhole) => forwardQuery(query, serversFrom(addressees.get(query)), needsWhole),
+        forward: (query, needsWhole, signal) =>
+          forwardQuery(query, serversFrom(addressees.get(query)), needsWhole, signal),
       },
     );
     for (const [key, { ours }] of this.#known) {
