@@ -51,7 +51,8 @@ export class StreamReader {
       const pulled = this.pull().then(() => true);
       // A finite stream can only go on if it is read to its end here.
       const leftMs = (this.file.isFinite ? endMs : this.#pulledAtMs + quietMs) - performance.now();
-      this.#wasQuiet = leftMs <= 0 || !await within(leftMs, pulled);
+      // The time may have passed while this process stalled, so a piece that is ready still counts.
+      this.#wasQuiet = !await within(Math.max(leftMs, 0), pulled);
       const isFull = bytes > AHEAD_BYTES_MAX || this.#pieces.length > AHEAD_PIECES_MAX;
       if (this.#wasQuiet || isFull || performance.now() > endMs) return;
     }
