@@ -56,8 +56,9 @@ impl Evidence {
 
     pub fn try_decide(&self) -> Result<Legacy, String> {
         let encoding = detect(&self.legacy_lines, !self.has_line_feed && self.legacy_lines.contains(&b'\r'))?;
-        // A short line in Chinese, Japanese, Korean or Thai is sometimes valid UTF-8 by chance.
-        let may_pass = !encoding.is_single_byte() || encoding == encoding_rs::WINDOWS_874;
+        // A short line in Chinese, Japanese, Korean, Thai or DOS Cyrillic is sometimes valid UTF-8 by chance.
+        let may_pass =
+            !encoding.is_single_byte() || [encoding_rs::WINDOWS_874, encoding_rs::IBM866].contains(&encoding);
         Ok(Legacy { encoding, keeps_utf8: !may_pass || self.utf8_lead >= 0 })
     }
 }
