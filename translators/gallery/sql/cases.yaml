@@ -662,6 +662,51 @@
   with: { query: "select value from input, json_each(prices) order by value" }
   input: '{"prices": ["$900", "$1200", "$85"]}'
   output: "value\n$85\n$900\n$1200\n"
+- name: nested amounts are added behind json and coalesce
+  with:
+    query: select sum(json(at) ->> 'price') a, sum(coalesce(at, '{}') ->> 'price') b from input
+  input: |
+    {"at": {"day": "15.01.2025", "price": "$1,200.00"}}
+    {"at": {"day": "02.03.2024", "price": "$95.50"}}
+  output: "a,b\n1295.5,1295.5\n"
+- name: nested dates are ranked behind ifnull
+  with:
+    query: select max(json_extract(ifnull(at, '{}'), '$.day')) d from input
+  input: |
+    {"at": {"day": "15.01.2025", "price": "$1,200.00"}}
+    {"at": {"day": "02.03.2024", "price": "$95.50"}}
+    {"at": {"day": "28.12.2024"}}
+  output: "d\n15.01.2025\n"
+- name: amounts from computed JSON are not added
+  with:
+    query: select sum(iif(json_valid(at), at, '{}') ->> 'price') from input
+  input: |
+    {"at": {"day": "15.01.2025", "price": "$1,200.00"}}
+    {"at": {"day": "02.03.2024", "price": "$95.50"}}
+  fails: true
+  message: from computed JSON
+- name: dates from computed JSON are not ranked
+  with:
+    query: select 1 from input order by case when json_valid(at) then at end ->> 'day'
+  input: |
+    {"at": {"day": "15.01.2025", "price": "$1,200.00"}}
+    {"at": {"day": "02.03.2024", "price": "$95.50"}}
+  fails: true
+  message: from computed JSON
+- name: computed JSON with a name has amounts
+  with:
+    query: select sum(j ->> 'price') p from (select iif(json_valid(at), at, '{}') j from input)
+  input: |
+    {"at": {"day": "15.01.2025", "price": "$1,200.00"}}
+    {"at": {"day": "02.03.2024", "price": "$95.50"}}
+  output: "p\n1295.5\n"
+- name: computed JSON may be shown, added and ranked where SQLite is right
+  with:
+    query: select (at) ->> 'price' p, (at) ->> 'n' + 1 n from input order by (at) ->> 'iso'
+  input: |
+    {"at": {"iso": "2025-01-15", "price": "$1", "n": "10"}}
+    {"at": {"iso": "2024-03-02", "price": "$2", "n": "7"}}
+  output: "p,n\n$2,8\n$1,11\n"
 - name: nested dates with several readings are not ranked
   with: { query: "select 1 from input order by at ->> 'day'" }
   input: '[{"at": {"day": "01/02/2025"}}, {"at": {"day": "03/01/2025"}}]'

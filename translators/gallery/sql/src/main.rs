@@ -67,7 +67,14 @@ fn main() -> ExitCode {
             for files in &inputs {
                 columns.extend(tables::load(&connection, files, &words, &reads, &mut dates)?);
             }
-            let gathered = nested::gather(&words, &columns, &Options::parse(parameters)?)?;
+            let options = Options::parse(parameters)?;
+            nested::check_computed(
+                Query::new(query).with_computed_json(&schema),
+                &columns,
+                &options,
+                &dates,
+            )?;
+            let gathered = nested::gather(&words, &columns, &options)?;
             let mut edits = BTreeMap::new();
             columns.extend(nested::load(&connection, &gathered, &words, &mut dates, &mut edits)?);
             date_checks::check(&words, &columns, &dates)?;

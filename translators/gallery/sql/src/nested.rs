@@ -156,6 +156,38 @@ pub fn load<'a>(
     Ok(columns)
 }
 
+/// Fails if SQLite would rank or add strings from computed JSON wrongly. `query` comes from `with_computed_json`.
+pub fn check_computed(
+    mut query: Query,
+    columns: &[Column],
+    options: &Options,
+    dates: &Dates,
+) -> Result<(), Failure> {
+    let needs_value = |one: &&Extraction| {
+        let computes = |at: &usize| !query.is_read_as_text(*at) && query.needs_number(*at, &one.name);
+        query.orders(&one.name, 0) || query.places_of(&one.name).iter().any(computes)
+    };
+    query.extractions = query.extractions.iter().filter(needs_value).cloned().collect();
+    let query = &query;
+    for table in &gather(query, columns, options)? {
+        let name = &table.names[0];
+        let (parts, uses) = (vec![(table, 0)], query.uses(name));
+        let column = tables::checked_column("", name.clone(), 0, parts, &uses, query, &mut dates.clone())?;
+        let is_amount = |cell: Cell| !is_missing(cell.text) && cell.text.trim().parse::<f64>().is_err();
+        let is_misread = match column.storage {
+            Storage::Text | Storage::Mixed | Storage::Dates(Spelling::Iso) => false,
+            Storage::Dates(_) => query.needs_order(),
+            _ => table.types[0] != Type::Boolean && (query.orders(name, 0) || table.column(0).any(is_amount)),
+        };
+        if is_misread {
+            return Err(Failure::input(format!(
+                "{name} takes numbers or dates from computed JSON, where they are only text: apply the path to the column itself, or give the JSON a name in a subquery"
+            )));
+        }
+    }
+    Ok(())
+}
+
 /// A collation that orders such amounts, and a function of the same name that makes numbers of them.
 fn register_amounts(connection: &Connection, name: &str, kind: Type, is_exact: bool) -> rusqlite::Result<()> {
     connection.create_collation(name, move |a, b| compare_spelled(kind, is_exact, a, b))?;

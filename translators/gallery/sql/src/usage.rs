@@ -67,6 +67,8 @@ pub struct Query {
     /// The positions of the names in lists of new columns.
     listed: Vec<usize>,
     pub extractions: Vec<Extraction>,
+    /// Whether an extraction may begin with any expression. See `with_computed_json`.
+    joins_computed_json: bool,
 }
 
 impl Query {
@@ -121,6 +123,7 @@ impl Query {
             schema: Vec::new(),
             listed: Vec::new(),
             extractions: Vec::new(),
+            joins_computed_json: false,
         }
     }
 

@@ -2,6 +2,14 @@
 
 use super::{EQUALITIES, ORDERINGS, Query, Use, is_number};
 
+const EXTRACTING_FUNCTIONS: [&str; 2] = ["json_extract", "jsonb_extract"];
+/// They give the JSON of their first argument, if any other argument is an empty document.
+const PASSING_FUNCTIONS: [&str; 5] = ["json", "jsonb", "coalesce", "ifnull", "nullif"];
+const EMPTY_DOCUMENTS: [&str; 4] = ["'{}", "'[]", "'null", "'"];
+/// A bracket after one of these is no call.
+const BEFORE_OPERAND: [&str; 13] =
+    ["select", "distinct", "all", "where", "having", "on", "by", "and", "or", "not", "when", "then", "else"];
+
 /// One level of nesting.
 #[derive(Clone, PartialEq)]
 pub enum Step {
@@ -39,6 +47,15 @@ struct Walk {
 }
 
 impl Query {
+    /// Keeps only the extractions from JSON that the query computes, as in `iif(…) ->> 'day'`.
+    /// Their tokens hide other uses of columns, so such a query serves for checks and is never rewritten.
+    pub fn with_computed_json(mut self, tables: &[(&str, Vec<String>)]) -> Self {
+        self.joins_computed_json = true;
+        self = self.with_schema(tables);
+        self.extractions.retain(|one| one.paths[0].first() == Some(&Step::Descendant) && !one.is_walked());
+        self
+    }
+
     /// `columns` has the names of the input's columns, in lower case.
     pub(super) fn join_extractions(&mut self, columns: &[String]) {
         let walks: Vec<Walk> = (0..self.tokens.len()).filter_map(|at| self.walk_at(at, columns)).collect();
@@ -46,7 +63,9 @@ impl Query {
         while at < self.tokens.len() {
             if let Some((last, path)) = self.path_at(at, columns) {
                 let gives_json = self.before(last) == "->";
-                if last > at && self.at(last + 1) != "->>" && self.at(last + 1) != "->" {
+                let extracts =
+                    self.before(last).starts_with("->") || EXTRACTING_FUNCTIONS.contains(&self.at(at));
+                if last > at && extracts && !self.at(last + 1).starts_with("->") {
                     self.join(at, last, vec![path], false, gives_json);
                 } else if last == at && self.before(at) != "as" && !self.at(at + 1).starts_with("->") {
                     let paths = self.walked_paths(at, &walks, columns);
@@ -136,13 +155,19 @@ impl Query {
     /// The last token and the steps of a name with the constant paths that are applied to it.
     fn path_at(&self, first: usize, columns: &[String]) -> Option<(usize, Vec<Step>)> {
         let token = self.at(first);
-        let (mut last, mut path) = if ["json_extract", "jsonb_extract"].contains(&token) {
+        let (mut last, mut path) = if EXTRACTING_FUNCTIONS.contains(&token) {
             let (last, mut path) = self.path_at(first + 2, columns)?;
             if self.at(last + 1) != "," || self.at(last + 3) != ")" {
                 return None;
             }
             path.extend(steps(self.at(last + 2))?);
             (last + 3, path)
+        } else if let Some(passed) = self.passed_path(first, columns) {
+            passed
+        } else if self.joins_computed_json
+            && let Some(last) = self.operand_end(first)
+        {
+            (last, vec![Step::Descendant])
         } else if token.starts_with(|letter: char| letter.is_alphabetic() || "\"_".contains(letter))
             && self.at(first + 1) != "("
         {
@@ -160,6 +185,37 @@ impl Query {
             last += 2;
         }
         Some((last, path))
+    }
+
+    /// As `path_at`, for a call such as `json(at)` or `coalesce(at, '{}')`.
+    fn passed_path(&self, first: usize, columns: &[String]) -> Option<(usize, Vec<Step>)> {
+        if !PASSING_FUNCTIONS.contains(&self.at(first)) || self.at(first + 1) != "(" {
+            return None;
+        }
+        let (mut last, path) = self.path_at(first + 2, columns)?;
+        if self.at(last + 1) == "," && EMPTY_DOCUMENTS.contains(&self.at(last + 2)) {
+            last += 2;
+        }
+        (self.at(last + 1) == ")").then_some((last + 1, path))
+    }
+
+    /// The last token of the call, bracket or `case` that begins here.
+    fn operand_end(&self, first: usize) -> Option<usize> {
+        match self.at(first) {
+            "(" => Some(self.closing(first)),
+            "case" => {
+                let mut depth = 0;
+                (first..self.tokens.len()).find(|at| {
+                    depth += i32::from(self.at(*at) == "case") - i32::from(self.at(*at) == "end");
+                    depth == 0
+                })
+            }
+            word if word.starts_with(char::is_alphabetic) && !BEFORE_OPERAND.contains(&word) => {
+                (self.at(first + 1) == "(").then(|| self.closing(first + 1))
+            }
+            _ => None,
+        }
+        .filter(|last| *last < self.tokens.len())
     }
 
     fn walk_at(&self, at: usize, columns: &[String]) -> Option<Walk> {
