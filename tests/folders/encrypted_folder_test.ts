@@ -42,7 +42,7 @@ Deno.test({ name: NAME, ignore: !skipUnless(NAME, GOCRYPTFS) }, async () => {
   await assert.rejects(setUpFolder(inScript, client, a, { wait: true }), refusal);
   // Its direction can be changed later, when it counts as an existing folder.
   await assert.rejects(setUpFolder(inScript, client, c, { path: "/data/c", receiveOnly: true }), refusal);
-  const backup = { what: a, name: `${scratch}/vault`, handOverKey: () => undefined };
+  const backup = { what: a, name: `${scratch}/vault`, handOverKey: (key) => key };
   await assert.rejects(backUp(inScript, client, backup, {}), refusal);
   const own = { name: "own", isChosen: true };
   await assert.rejects(setUpInOwnVolume(scriptedFrontEnd(false), client, a, own, {}), /Nothing was changed/);
@@ -67,11 +67,17 @@ Deno.test({ name: NAME, ignore: !skipUnless(NAME, GOCRYPTFS) }, async () => {
   await setUpFolder(inScript, client, a, { wait: true });
 
   // A folder that was plain when it was removed has no consent for what its path has now.
-  const later = `${top}/later`;
-  Deno.mkdirSync(later);
-  await setUpFolder(inScript, client, later, { wait: true, path: "/data/later" });
-  await orderFolder(client, ["rm", later]);
-  await mustRun("mount", ["--bind", c, later]);
-  stack.defer(async () => void await mustRun("umount", ["--lazy", later]));
-  await assert.rejects(setUpFolder(inScript, client, later, { wait: true, path: "/data/later" }), refusal);
+  const ways = {
+    synced: (folder) => setUpFolder(inScript, client, folder, { wait: true, path: "/data/later" }),
+    saved: (what) => backUp(inScript, client, { ...backup, what }, {}),
+  };
+  for (const [name, add] of Object.entries(ways)) {
+    const later = `${top}/${name}`;
+    Deno.mkdirSync(later);
+    await add(later);
+    await orderFolder(client, ["rm", later]);
+    await mustRun("mount", ["--bind", c, later]);
+    stack.defer(async () => void await mustRun("umount", ["--lazy", later]));
+    await assert.rejects(add(later), refusal);
+  }
 });

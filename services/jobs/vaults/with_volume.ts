@@ -3,7 +3,7 @@ import { createVolumeFor } from "../folders/privacy.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { Exit } from "../../../os/mod.ts";
 import { foldersOf, unmountAndDelete } from "../folders/folder_files.ts";
-import type { PlainCopyOption } from "../folders/check_plain_copy.ts";
+import { checkPlainCopy, type PlainCopyOption } from "../folders/check_plain_copy.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import { checkThin } from "../folders/thin.ts";
 import { vaultsOf } from "./client.ts";
@@ -29,8 +29,11 @@ export async function withVolume<Plan>(
     add(source: Source, plan: Plan): Promise<void>;
   },
 ): Promise<void> {
-  const { volume, entry, isNew } = source;
+  const { volume, entry, isNew, isReturning } = source;
   if (!isNew || !entry) {
+    if (entry && isReturning) {
+      await checkPlainCopy(ui, tree, { folder: entry.folder, volume, path: entry.path, allowPlainCopy });
+    }
     if (entry?.thin) await checkThin(tree, entry.folder, entry.path);
     return await add(source, await plan());
   }
