@@ -57,13 +57,17 @@ interopTest(
 
       await t.step("a text from Windows is read in its own encoding, as a whole and by lines", async () => {
         const texts = {
-          cp1250: "Zażółć gęślą jaźń, Łódź i Dąbrowa Górnicza",
+          // Fewer words of Polish would leave the encoding in doubt.
+          cp1250:
+            "Łódź Wałęsa Gdańsk Michał Włodawa Białystok Wrocław Częstochowa Paweł Słupsk Toruń Elbląg Płock " +
+            "Małgorzata Wałbrzych Włocławek Świętochłowice Łomża Chełm Suwałki Ostrołęka Stanisław Radosław Bolesław " +
+            "Kołobrzeg Głogów Jarosław Dębica Elżbieta Grażyna Bożena Mikołaj Rafał Łukasz Wiśniewski Kozłowski",
           cp1251: "Съешь же ещё этих мягких французских булок",
           cp1252: "Größe: 5 € für Müller in Köln",
           cp932: "吾輩は猫である。名前はまだ無い。",
         };
         for (const [encoding, line] of Object.entries(texts)) {
-          const text = `"head\\n" + "${line}\\r\\n" * 40_000`;
+          const text = `"head\\n" + "${line}\\r\\n" * ${Math.ceil(1_600_000 / line.length)}`;
           const file = `type(input)((${text}).encode("${encoding}"))`;
           const { output, error } = await run(
             `repr([${file}.text() == ${text}, list(${file}.lines()) == (${text}).splitlines()])`,
