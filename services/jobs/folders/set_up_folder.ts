@@ -125,14 +125,7 @@ export async function setUpInOwnVolume(
   // A new volume would leave the folder's history, backup and share behind.
   const goOnWith = async (path: string, before: FolderRow["direction"] = "both"): Promise<void> => {
     const direction = options.sendOnly ? "send-only" : before;
-    const wanted = {
-      folder,
-      path,
-      direction,
-      thin: options.thin,
-      allowPlainCopy: options.allowPlainCopy,
-      typed: given,
-    };
+    const wanted = { folder, path, direction, thin: options.thin, typed: given };
     await syncFolder(ui, tree, { ...wanted, thin: await checkFolder(ui, tree, wanted) });
   };
   const own = await formerSyncOf(tree, folder, isChosen ? `/vol/${name}` : undefined);
