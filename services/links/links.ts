@@ -131,7 +131,8 @@ export class Links {
   async #forgetAllBut(wanted: ReadonlyMap<string, unknown>): Promise<void> {
     const { markers } = this.#forLink;
     for (const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(markers))) ?? []) {
-      if (wanted.has(name)) continue;
+      // A hidden file is a marker that a running link is writing just now.
+      if (wanted.has(name) || wanted.size > 0 && name.startsWith(".")) continue;
       await this.#host.folders.forget(name);
       await Deno.remove(`${markers}/${name}`);
     }

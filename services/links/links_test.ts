@@ -193,7 +193,11 @@ Deno.test("links", async (t) => {
     save("keys/secret", "mine");
     Deno.utimeSync(`${user}/keys`, 1, 1);
     const mode = () => Deno.statSync(`${user}/keys`).mode! & 0o777;
+    // Another link may be writing its marker meanwhile.
+    const unfinished = `${node.home}/links.d/.lux9-0.new`;
+    Deno.writeTextFileSync(unfinished, "");
     const { state } = await add("keys");
+    Deno.removeSync(unfinished);
     assert.deepEqual([state, mode(), text("keys/config")], ["pending", 0o700, "theirs"]);
     await approve(await review("keys"));
     assert.equal(mode(), 0o755);
